@@ -11,6 +11,7 @@
 #include "base/file.h"
 #include "base/path.h"
 #include "commands.h"
+#include "local_flags.h"
 
 static int envtest_fail(const char *path)
 {
@@ -86,7 +87,8 @@ static int envtest_link_kubectl(const char *folder)
     return 0;
 }
 
-int cmd_envtest(const char *bin, const char *dir)
+/* `dir` NULL: in the user's cache. */
+static int cmd_envtest(const char *bin, const char *dir)
 {
     char wanted[PATH_MAX];
     char folder[PATH_MAX];
@@ -109,3 +111,25 @@ int cmd_envtest(const char *bin, const char *dir)
     (void)printf("%s\n", folder);
     return 0;
 }
+
+static int run_envtest(const char *const *words, size_t n_words)
+{
+    int status;
+    struct cluster *c = local_cluster(NO_CLUSTER_NEEDED, &status);
+
+    (void)words;
+    (void)n_words;
+    return c != NULL ? cmd_envtest(c->bin, local_given.options.dir) : status;
+}
+
+static const struct flag flags[] = {LOCAL_FLAGS};
+
+const struct subcommand envtest_command = {
+    .name = "envtest",
+    .summary = "print a directory for KUBEBUILDER_ASSETS",
+    .description =
+        "Prints a directory with links named etcd, kube-apiserver and kubectl, for tests "
+        "that use controller-runtime's envtest. It is below ~/.cache/keelson unless "
+        "--dir is given. No cluster is needed.",
+    LOCAL_SHOWING(flags, "dir"),
+    .run = run_envtest};

@@ -19,6 +19,7 @@
 #include "cluster/script/run.h"
 #include "cluster/script/scratch.h"
 #include "commands.h"
+#include "local_flags.h"
 
 /* --- entering --------------------------------------------------------------------------------- */
 
@@ -185,7 +186,7 @@ static int image_open(const char *path)
     return to;
 }
 
-int cmd_image_load(struct cluster *c, const char *path)
+static int cmd_image_load(struct cluster *c, const char *path)
 {
     static const char *const args[] = {
         "ctr", "--namespace=k8s.io", "images", "import", IMAGES_CTR_PLATFORM, "-", NULL};
@@ -209,7 +210,7 @@ int cmd_image_load(struct cluster *c, const char *path)
     return status;
 }
 
-int cmd_image_list(struct cluster *c)
+static int cmd_image_list(struct cluster *c)
 {
     /* Each is there by its name, and again by its hashes. */
     static const char list[] = "ctr --namespace=k8s.io images list --quiet | grep -v sha256:";
@@ -232,7 +233,7 @@ static const char *image_builder(void)
     return NULL;
 }
 
-int cmd_image_build(struct cluster *c, const char *name, const char *folder)
+static int cmd_image_build(struct cluster *c, const char *name, const char *folder)
 {
     const char *builder = image_builder();
     const char *const build[] = {builder, "build", "--tag", name, folder, NULL};
@@ -259,3 +260,39 @@ int cmd_image_build(struct cluster *c, const char *name, const char *folder)
     (void)unlink(archive);
     return status;
 }
+
+static int run_image(const char *const *words, size_t n_words)
+{
+    const char *what = n_words > 0 ? words[0] : "";
+    int status;
+    struct cluster *c = local_cluster(1, &status);
+
+    if (c == NULL) {
+        return status;
+    }
+    if (strcmp(what, "list") == 0 && n_words == 1) {
+        return cmd_image_list(c);
+    }
+    if (strcmp(what, "load") == 0 && n_words == 2) {
+        return cmd_image_load(c, words[1]);
+    }
+    if (strcmp(what, "build") == 0 && n_words == 2 && local_given.tag != NULL) {
+        return cmd_image_build(c, local_given.tag, words[1]);
+    }
+    return subcommand_usage(subcommand_find("image", true));
+}
+
+static const struct flag flags[] = {LOCAL_FLAGS};
+
+const struct subcommand image_command = {
+    .name = "image",
+    .synopsis = "load FILE | build -t NAME DIR | list",
+    .summary = "load, build or list container images",
+    .description =
+        "load imports an archive of `docker save` into all nodes; the file - is standard "
+        "input.\nbuild builds an image with docker or podman, and loads it.\n"
+        "list lists the images of the control plane node.",
+    .words = (const char *const[]){"load", "build", "list", NULL},
+    .max_words = 2,
+    LOCAL_SHOWING(flags, "dir cluster tag"),
+    .run = run_image};

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
@@ -22,6 +23,7 @@
 #include "cluster/script/shell.h"
 #include "commands.h"
 #include "kube/object/schema/version.h"
+#include "start_options.h"
 
 struct start {
     struct cluster *c;
@@ -316,9 +318,13 @@ int cmd_start(struct cluster *c, bool foreground, bool merge)
 int cmd_run(struct cluster *c)
 {
     struct start s = {.c = c, .tell = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 3), .complaints = -1};
+    const char *config = getenv(ROOTLESS_CONFIG);
     struct kvs_error error = {0};
 
     c->is_rootless = true;
+    c->options.replaces_flags = true;
+    c->options.config = config != NULL ? json_parse(view_str(config)) : NULL;
+    (void)unsetenv(ROOTLESS_CONFIG);
     if (cluster_settle(c, &error) != 0 || !extra_config_settle(c) || !ports_settle(c) ||
         cluster_prepare(c, &error) != 0) {
         (void)dprintf(s.tell, "keelson: %s\n", error.msg);
@@ -330,3 +336,28 @@ int cmd_run(struct cluster *c)
     }
     return start_run(&s);
 }
+
+static int run_start(const char *const *words, size_t n_words)
+{
+    int status;
+    struct cluster *c = local_cluster(NO_CLUSTER_NEEDED, &status);
+
+    (void)words;
+    (void)n_words;
+    if (c == NULL) {
+        return status;
+    }
+    return start_options_apply(c) ? cmd_start(c, local_given.foreground, local_given.merge) : 1;
+}
+
+static const struct flag flags[] = {START_FLAGS};
+
+const struct subcommand start_command = {
+    .name = "start",
+    .summary = "start a cluster and show how to use it",
+    .description =
+        "Starts the cluster, and creates it first if needed. Returns when all components "
+        "are ready. Nodes run containers if this machine can; otherwise they simulate "
+        "pods.",
+    LOCAL_SHOWING(flags, "dir foreground merge " START_SHOWN),
+    .run = run_start};

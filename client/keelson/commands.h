@@ -19,10 +19,6 @@ int cmd_merge(const struct cluster *c);
 /* Prints what a shell needs for kubectl, etcdctl and kvctl: eval "$(keelson env)". */
 int cmd_env(struct cluster *c);
 
-/* cmd_envtest.c: prints a folder for KUBEBUILDER_ASSETS with links to the programs in `bin`. `dir`
- * NULL: in the user's cache. */
-int cmd_envtest(const char *bin, const char *dir);
-
 enum { LOGS_ALL = -1 };
 
 struct logs_wanted {
@@ -48,11 +44,5 @@ bool machines_are_there(const struct cluster *c);
 /* cmd_node.c: runs a command, or a shell, in a node that runs containers. `node` NULL: the first.
  */
 int cmd_ssh(struct cluster *c, const char *node, const char *const command[]);
-/* Gives all nodes the images of an archive, as `docker save` writes it; "-": from standard input.
- */
-int cmd_image_load(struct cluster *c, const char *path);
-int cmd_image_list(struct cluster *c);
-/* Has docker or podman build it, then loads it. */
-int cmd_image_build(struct cluster *c, const char *name, const char *folder);
 
 #endif

@@ -18,20 +18,24 @@
 
 static bool node_read(struct node *n, int argc, char **argv)
 {
+    static struct cluster cluster;
     ssize_t len = readlink("/proc/self/exe", n->bin, sizeof n->bin - 1);
     char *slash;
 
-    if (argc < 5 || argc > 5 + FLAG_LIST_MAX || getpid() != 1 || len <= 0) {
+    if (argc < 5 || argc > 5 + FLAG_LIST_MAX || getpid() != 1 || len <= 0 ||
+        !cluster_find(&cluster, &(struct cluster_options){.dir = argv[0]})) {
         return false;
     }
     n->bin[len] = '\0';
     slash = strrchr(n->bin, '/');
     *slash = '\0';
+    n->cluster = &cluster;
     n->dir = argv[0];
     n->name = argv[1];
     n->number = (unsigned)strtoul(argv[2], NULL, 10);
     fabric_name(&n->fabric, (unsigned)strtoul(argv[3], NULL, 10),
                 (unsigned)strtoul(argv[4], NULL, 10));
+    fabric_configure(&n->fabric, cluster.saved.config);
     for (int i = 5; i < argc; i++) {
         n->extra_config.items[n->extra_config.n++] = argv[i];
     }
@@ -51,23 +55,19 @@ static const char *node_runc(const struct node *n)
 
 static struct plan node_plan(const struct node *n)
 {
-    const struct plan_settings settings = {.is_local = true,
-                                           .is_node = true,
-                                           .name = n->name,
-                                           .address = n->address,
-                                           .pod_cidr = n->fabric.pods,
-                                           .service_cidr = PLAN_SERVICE_CIDR,
-                                           .domain = PLAN_DOMAIN,
-                                           .flags = extra_config_flags(&n->extra_config),
-                                           .runc = capable_of_cgroups() ? node_runc(n)
-                                                                        : NO_CGROUPS_RUNTIME,
-                                           .is_guest = capable_is_guest(),
-                                           .may_lower_score = capable_of_lower_scores(),
-                                           .local = {.dir = n->dir,
-                                                     .is_first_node = n->number == 1,
-                                                     .lacks_cgroups = !capable_of_cgroups(),
-                                                     .cgroup = n->cgroup}};
+    struct plan_settings settings = cluster_common_settings(n->cluster);
 
+    settings.is_node = true;
+    settings.name = n->name;
+    settings.address = n->address;
+    settings.pod_cidr = n->fabric.pods;
+    settings.flags = extra_config_flags(&n->extra_config);
+    settings.runc = capable_of_cgroups() ? node_runc(n) : NO_CGROUPS_RUNTIME;
+    settings.is_guest = capable_is_guest();
+    settings.may_lower_score = capable_of_lower_scores();
+    settings.local.is_first_node = n->number == 1;
+    settings.local.lacks_cgroups = !capable_of_cgroups();
+    settings.local.cgroup = n->cgroup;
     return plan_make(&settings);
 }
 

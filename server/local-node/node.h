@@ -17,6 +17,7 @@
 enum { NODE_PARTS = 4 };
 
 struct node {
+    const struct cluster *cluster; /* as it was saved when the node started */
     const char *dir;               /* the cluster's */
     const char *name;              /* the node's, also as its host name */
     unsigned number;               /* 1 is the control plane's */

@@ -73,7 +73,8 @@ static bool cluster_find_programs(struct cluster *c)
     if (slash != NULL) {
         *slash = '\0';
     }
-    if (capable_runtime(c->bin) != NULL) {
+    if (capable_runtime(c->bin) != NULL &&
+        !view_starts_with(view_str(getenv("PATH")), textf("%s:", capable_runtime(c->bin)))) {
         (void)setenv("PATH", textf("%s:%s", capable_runtime(c->bin), getenv("PATH")), 1);
     }
     return true;
@@ -188,23 +189,33 @@ void cluster_planned_args(struct part *p, const struct plan_process *process)
     }
 }
 
+struct plan_settings cluster_common_settings(const struct cluster *c)
+{
+    const char *domain = json_str(c->saved.config, "clusterDomain");
+
+    return (struct plan_settings){.is_local = true,
+                                  .pod_cidr = c->saved.fabric.pods,
+                                  .service_cidr = fabric_services(c->saved.config),
+                                  .domain = *domain != '\0' ? domain : PLAN_DOMAIN,
+                                  .flags = extra_config_flags(&c->extra_config),
+                                  .local = {.dir = c->dir, .bin = c->bin}};
+}
+
 struct plan_settings cluster_plan_settings(const struct cluster *c)
 {
-    return (struct plan_settings){.is_local = true,
-                                  .is_server = true,
-                                  .name = c->saved.name,
-                                  .address = c->saved.fabric.host,
-                                  .pod_cidr = c->saved.fabric.pods,
-                                  .service_cidr = PLAN_SERVICE_CIDR,
-                                  .domain = PLAN_DOMAIN,
-                                  .flags = extra_config_flags(&c->extra_config),
-                                  .local = {.dir = c->dir,
-                                            .bin = c->bin,
-                                            .port = c->saved.port,
-                                            .store_port = c->saved.store_port,
-                                            .store_nodes = c->saved.store_nodes,
-                                            .has_containers = c->saved.machines > 0,
-                                            .variables = variables_names()}};
+    struct plan_settings s = cluster_common_settings(c);
+
+    s.is_server = true;
+    s.name = c->saved.name;
+    s.address = c->saved.fabric.host;
+    s.local.port = c->saved.port;
+    s.local.store_port = c->saved.store_port;
+    s.local.store_nodes = c->saved.store_nodes;
+    s.local.has_containers = c->saved.machines > 0;
+    s.local.variables = variables_names();
+    s.local.bind_address = c->is_rootless ? "" : json_str(c->saved.config, "bindAddress");
+    s.local.tls_sans = json_find(c->saved.config, "tlsSANs");
+    return s;
 }
 
 bool cluster_embeds_store(const struct cluster *c)
@@ -334,7 +345,7 @@ static int cluster_open_network(struct cluster *c, struct kvs_error *error)
     int err;
 
     c->fabric = c->saved.fabric;
-    err = fabric_open(&c->fabric, c->dir, error);
+    err = fabric_open(&c->fabric, c->dir, c->saved.config, error);
     if (err != 0) {
         return err;
     }

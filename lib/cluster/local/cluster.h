@@ -26,6 +26,7 @@ enum {
 /* As the command line says. */
 struct cluster_options {
     const char *dir;      /* everything is below it; NULL: $KEELSON_HOME, or ~/.keelson */
+    const char *cluster;  /* its name, in place of `dir`; NULL: not given */
     const char *name;     /* of the control plane's node; NULL: not given */
     unsigned store_nodes; /* 1: the store is inside the API server; 0: not given */
     unsigned machines;    /* nodes that run containers, it among them; CLUSTER_NOT_GIVEN */
@@ -33,7 +34,9 @@ struct cluster_options {
     unsigned port;        /* of the API server; 0: not given */
     unsigned store_port;  /* of the first store node; peers have the next, others follow; 0 */
     struct flag_list extra_config; /* extra_config.h */
+    bool replaces_flags;           /* those that are saved no longer count */
     struct flag_list ports;        /* ports.h */
+    yyjson_mut_val *config;        /* changes to cluster_saved.config; may be NULL */
 };
 
 /* What a cluster knows of itself from its last start; zero if the folder has none. */
@@ -50,6 +53,9 @@ struct cluster_saved {
     bool wants_no_machines; /* --machines 0 was given, as opposed to containers being impossible */
     bool has_hollow;        /* --hollow was given, and is not the default */
     unsigned hollow;
+    /* Checked settings, under the keys of the configuration file: addons, registries, tlsSANs,
+     * podCIDR, serviceCIDR, clusterDomain and bindAddress. Any may be absent; NULL: all are. */
+    yyjson_mut_val *config;
     char name[CLUSTER_NAME_MAX];   /* of the control plane's node */
     char found[CLUSTER_FOUND_MAX]; /* what was there before it, by line */
 };
@@ -85,6 +91,8 @@ static inline bool cluster_exists(const struct cluster *c)
     return c->saved.store_nodes != 0;
 }
 
+/* The settings that every plan of the cluster has, also those of its nodes. */
+struct plan_settings cluster_common_settings(const struct cluster *c);
 /* The settings for the plan of its control plane, without a key for Secrets. */
 struct plan_settings cluster_plan_settings(const struct cluster *c);
 

@@ -37,7 +37,7 @@ bool extra_config_settle(struct cluster *c)
     yyjson_mut_val *all = jsonf("{}");
     yyjson_mut_val *items = jsonf("[]");
 
-    if (!user_flags_change(all, &c->saved.extra_config) ||
+    if ((!c->options.replaces_flags && !user_flags_change(all, &c->saved.extra_config)) ||
         !user_flags_change(all, &c->options.extra_config) || !user_flags_check(all, true) ||
         !have_nodes(c, &c->options.extra_config)) {
         return false;

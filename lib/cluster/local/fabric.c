@@ -23,6 +23,20 @@ void fabric_name(struct fabric *f, unsigned number, unsigned pod_number)
     (void)snprintf(f->pods, sizeof f->pods, "10.%u.0.0/16", (244 + pod_number) % 256);
 }
 
+void fabric_configure(struct fabric *f, yyjson_mut_val *config)
+{
+    if (json_find(config, "podCIDR") != NULL) {
+        (void)snprintf(f->pods, sizeof f->pods, "%s", json_str(config, "podCIDR"));
+    }
+}
+
+const char *fabric_services(yyjson_mut_val *config)
+{
+    const char *range = json_str(config, "serviceCIDR");
+
+    return *range != '\0' ? range : PLAN_SERVICE_CIDR;
+}
+
 void fabric_node(const struct fabric *f, unsigned node, char ret_address[FABRIC_ADDRESS_MAX])
 {
     (void)snprintf(ret_address, FABRIC_ADDRESS_MAX, "%.*s%u", (int)strlen(f->host) - 1, f->host,
@@ -106,11 +120,11 @@ static int fabric_make(const struct fabric *f, const char *owner, struct kvs_err
 
 /* The first node passes on what goes to others. If another cluster has the same routes, these
  * take effect when it stops. */
-static void fabric_route(const struct fabric *f)
+static void fabric_route(const struct fabric *f, const char *range)
 {
     char first[FABRIC_ADDRESS_MAX];
     const char *const pods[] = {"ip", "route", "append", f->pods, "via", first, NULL};
-    const char *const services[] = {"ip", "route", "append", PLAN_SERVICE_CIDR, "via", first, NULL};
+    const char *const services[] = {"ip", "route", "append", range, "via", first, NULL};
 
     fabric_node(f, 1, first);
     (void)run_quietly(pods, NULL);
@@ -133,7 +147,10 @@ static bool fabric_choose(struct fabric *f)
     return false;
 }
 
-int fabric_open(struct fabric *f, const char *owner, struct kvs_error *error)
+int fabric_open(struct fabric *f,
+                const char *owner,
+                yyjson_mut_val *config,
+                struct kvs_error *error)
 {
     int err;
 
@@ -141,10 +158,11 @@ int fabric_open(struct fabric *f, const char *owner, struct kvs_error *error)
     if (!fabric_choose(f)) {
         return error_set(error, KVS_E_UNAVAILABLE, "no free address range for nodes");
     }
+    fabric_configure(f, config);
     err = fabric_make(f, owner, error);
     if (err == 0) {
         fabric_forward();
-        fabric_route(f);
+        fabric_route(f, fabric_services(config));
         err = fabric_rules(f, "-I", error);
     }
     return err;

@@ -12,6 +12,7 @@
 #ifndef KEELSON_FABRIC_H
 #define KEELSON_FABRIC_H
 
+#include "cluster/script/scratch.h"
 #include "kvstore/err.h"
 
 enum { FABRIC_ADDRESS_MAX = 20, FABRIC_NAME_MAX = 16, FABRIC_NUMBERS = 10 };
@@ -26,6 +27,10 @@ struct fabric {
 
 /* Fills in the names and addresses that belong to the numbers. */
 void fabric_name(struct fabric *f, unsigned number, unsigned pod_number);
+/* Applies podCIDR. `config`, here and below, is that of cluster_saved. */
+void fabric_configure(struct fabric *f, yyjson_mut_val *config);
+/* The range of the services. */
+const char *fabric_services(yyjson_mut_val *config);
 /* The address of a node; the first is 1. */
 void fabric_node(const struct fabric *f, unsigned node, char ret_address[FABRIC_ADDRESS_MAX]);
 
@@ -36,7 +41,8 @@ void fabric_mac(const struct fabric *f, unsigned node, char ret_mac[FABRIC_ADDRE
 /* Takes the first free number. If `f` is named already, it keeps its pod range and prefers the
  * number of that. `owner` tells this cluster's remains, after a crash, from other clusters.
  * KVS_E_UNAVAILABLE, in words in `error`. */
-KVS_MUST_USE int fabric_open(struct fabric *f, const char *owner, struct kvs_error *error);
+KVS_MUST_USE int
+fabric_open(struct fabric *f, const char *owner, yyjson_mut_val *config, struct kvs_error *error);
 /* Removes the network of `owner`, if there is one. */
 void fabric_close(const char *owner);
 

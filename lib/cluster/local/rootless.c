@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cluster/local/ports.h"
+#include "cluster/script/address_text.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
 
@@ -25,6 +26,20 @@ static void add_ports(yyjson_mut_val *a, unsigned first, unsigned n)
 {
     for (unsigned port = first; port < first + n; port++) {
         add(a, "--publish=127.0.0.1:%u:%u/tcp", port, port);
+    }
+}
+
+/* The API server's port, also on the address that the user has chosen. */
+static void add_api_port(yyjson_mut_val *a, const struct cluster *c)
+{
+    const char *more = json_str(c->saved.config, "bindAddress");
+    unsigned port = c->options.port;
+
+    if (!text_is(more, "0.0.0.0") && !text_is(more, "::")) {
+        add_ports(a, port, 1);
+    }
+    if (*more != '\0' && !text_is(more, "127.0.0.1")) {
+        add(a, "--publish=%s:%u:127.0.0.1:%u/tcp", address_host(more), port, port);
     }
 }
 
@@ -51,7 +66,8 @@ void rootless_run(const struct cluster *c)
     add(a, "--net=slirp4netns");
     add(a, "--disable-host-loopback");
     add(a, "--port-driver=builtin");
-    add_ports(a, o->port, CLUSTER_API_PORTS);
+    add_api_port(a, c);
+    add_ports(a, o->port + 1, CLUSTER_API_PORTS - 1);
     add_ports(a, o->store_port, cluster_store_ports(c));
     add_published(a, c);
     add(a, "%s/keelson", c->bin);
@@ -63,8 +79,10 @@ void rootless_run(const struct cluster *c)
     add(a, "--hollow=%u", o->hollow);
     add(a, "--port=%u", o->port);
     add(a, "--store-port=%u", o->store_port);
-    for (size_t i = 0; i < o->extra_config.n; i++) {
-        add(a, "--extra-config=%s", o->extra_config.items[i]);
+    /* Not as an argument, which other users can read. */
+    (void)setenv(ROOTLESS_CONFIG, json_text(c->saved.config), 1);
+    for (size_t i = 0; i < c->extra_config.n; i++) {
+        add(a, "--extra-config=%s", c->extra_config.items[i]);
     }
     for (size_t i = 0; i < o->ports.n; i++) {
         add(a, "--ports=%s", o->ports.items[i]);

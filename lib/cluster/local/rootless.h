@@ -10,6 +10,9 @@
 
 #include "cluster/local/cluster.h"
 
+/* The variable that takes cluster_saved.config to `keelson run-cluster`. */
+#define ROOTLESS_CONFIG "KEELSON_ROOTLESS_CONFIG"
+
 /* Becomes rootlesskit, which runs the settled cluster `c` and ends with it. Only returns if that
  * fails. The cluster writes to standard output as `cmd_run` does. */
 void rootless_run(const struct cluster *c);

@@ -8,6 +8,7 @@
  *   network 0 0                  fabric.h: its last number, and that of the pod range
  *   extra-config kubelet.v=2     any number of these
  *   port 0.0.0.0:8080:30080      likewise
+ *   config {"tlsSANs":["a"]}     cluster_saved.config
  *   found                        followed by what was in the folder before the cluster
  */
 #include <stdio.h>
@@ -52,6 +53,8 @@ static void read_line(struct cluster_saved *s, const char *line)
         s->wants_no_machines = text_is(line, "machines 0" CHOSEN);
     } else if (sscanf(line, "hollow %u", &s->hollow) == 1) {
         s->has_hollow = true;
+    } else if (value_of(line, "config") != NULL) {
+        s->config = json_parse(view_str(value_of(line, "config")));
     } else if (numbers != NULL) {
         for (s->machine_set = 0; *numbers >= '1' && *numbers <= '9'; numbers++) {
             s->machine_set |= 1U << (*numbers - '0');
@@ -111,6 +114,7 @@ void cluster_load(struct cluster *c)
     if (!s.has_network_line) {
         find_network(c);
     }
+    fabric_configure(&c->saved.fabric, s.config);
 }
 
 static void write_list(struct buf *to, const char *key, const struct flag_list *list)
@@ -144,6 +148,9 @@ int cluster_save(const struct cluster *c, struct kvs_error *error)
     }
     write_list(&text, "extra-config", &s->extra_config);
     write_list(&text, "port", &s->ports);
+    if (yyjson_mut_obj_size(s->config) > 0) {
+        buf_printf(&text, "config %s\n", json_text(s->config));
+    }
     buf_printf(&text, FOUND "%s", s->found);
-    return files_put(path, text_take(&text), 0644, error);
+    return files_put(path, text_take(&text), 0600, error); /* registries have passwords */
 }

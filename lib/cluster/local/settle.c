@@ -154,6 +154,33 @@ static int settle_store_layout(const struct cluster *c, struct kvs_error *error)
                      n, n == 1 ? "store/" : "etcd-N/", n == 1 ? "etcd-1/" : "store/");
 }
 
+/* Addresses and names of services are in the stored objects, so they cannot change. */
+static int settle_config(struct cluster *c, struct kvs_error *error)
+{
+    const struct plan_settings old = cluster_common_settings(c);
+    const char *const fixed[][2] = {{"podCIDR", old.pod_cidr},
+                                    {"serviceCIDR", old.service_cidr},
+                                    {"clusterDomain", old.domain}};
+    yyjson_mut_val *changes = c->options.config;
+    yyjson_mut_val *addons = jsonf("{}");
+
+    for (size_t i = 0; cluster_exists(c) && i < ARRAY_LEN(fixed); i++) {
+        const char *given = json_str(changes, fixed[i][0]);
+
+        if (*given != '\0' && *fixed[i][1] != '\0' && !text_is(given, fixed[i][1])) {
+            return error_set(error, KVS_E_INVALID,
+                             "%s is %s, and cannot be changed in an existing cluster", fixed[i][0],
+                             fixed[i][1]);
+        }
+    }
+    c->saved.config = c->saved.config != NULL ? c->saved.config : jsonf("{}");
+    json_merge(addons, json_find(c->saved.config, "addons"));
+    json_merge(addons, json_find(changes, "addons"));
+    json_merge(c->saved.config, changes);
+    json_set(c->saved.config, "addons", yyjson_mut_obj_size(addons) > 0 ? addons : NULL);
+    return 0;
+}
+
 int cluster_settle(struct cluster *c, struct kvs_error *error)
 {
     struct cluster_options *o = &c->options;
@@ -166,6 +193,9 @@ int cluster_settle(struct cluster *c, struct kvs_error *error)
     }
     if (err == 0) {
         err = settle_store_layout(c, error);
+    }
+    if (err == 0) {
+        err = settle_config(c, error);
     }
     if (err != 0) {
         return err;

@@ -135,13 +135,27 @@ static void external_store_flags(const struct line *l)
     }
 }
 
+static const char *local_bind_addresses(const struct plan_settings *s)
+{
+    const char *more = s->local.bind_address != NULL ? s->local.bind_address : "";
+    const char *own = s->local.has_containers ? textf("127.0.0.1,%s", s->address) : "127.0.0.1";
+
+    if (text_is(more, "0.0.0.0") || text_is(more, "::")) {
+        return more;
+    }
+    return *more == '\0' || json_has(address_split(own), more) ? own : textf("%s,%s", own, more);
+}
+
 static void local_apiserver_flags(const struct line *l)
 {
     const struct plan_settings *s = l->s;
 
+    if (yyjson_mut_arr_size(s->local.tls_sans) > 0) {
+        set(l, ARGS("tls-san", text_joined(s->local.tls_sans, ",")));
+    }
     set(l, ARGS(
         "cert-dir", plan_local_path(s, "pki"),
-        "bind-address", s->local.has_containers ? textf("127.0.0.1,%s", s->address) : "127.0.0.1",
+        "bind-address", local_bind_addresses(s),
         "secure-port", port_of(s, COMPONENT_APISERVER),
         "scheduler-health-port", port_of(s, COMPONENT_SCHEDULER),
         "controller-manager-health-port", port_of(s, COMPONENT_CONTROLLERS),

@@ -33,6 +33,8 @@ struct plan_local {
     unsigned store_nodes;
     bool has_containers;       /* otherwise all nodes are simulated */
     yyjson_mut_val *variables; /* the names of the KEELSON_* variables that are set */
+    const char *bind_address;  /* of the API server, besides loopback; NULL or "": none */
+    yyjson_mut_val *tls_sans;  /* further names in its certificate; may be NULL */
     bool is_first_node;
     bool lacks_cgroups;
     const char *cgroup; /* of the node's pods */

@@ -142,7 +142,17 @@ static const struct setting {
     {"backup", SCOPE_MERGED, backup_settings_check},
 };
 
-static bool settings_check_one(const char *key, yyjson_mut_val *value)
+bool settings_is_known(const char *key)
+{
+    for (size_t i = 0; i < ARRAY_LEN(settings); i++) {
+        if (text_is(settings[i].key, key)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool settings_check_one(const char *key, yyjson_mut_val *value)
 {
     struct nearest nearest = {.word = key};
 
@@ -152,6 +162,7 @@ static bool settings_check_one(const char *key, yyjson_mut_val *value)
         }
         nearest_try(&nearest, settings[i].key);
     }
+    nearest_try(&nearest, SETTINGS_LOCAL);
     if (nearest_close(&nearest) != NULL) {
         return fail("unknown setting %s; did you mean %s?", text_quoted(key),
                     nearest_close(&nearest));
@@ -194,7 +205,7 @@ static yyjson_mut_val *settings_parse(const char *path, struct kvs_view stream)
     return found != NULL ? found : jsonf("{}");
 }
 
-static yyjson_mut_val *settings_read_file(const char *given)
+static yyjson_mut_val *read_file(const char *given)
 {
     const char *path = given != NULL ? given : HOST_CONFIG;
     struct kvs_error error = {0};
@@ -211,6 +222,19 @@ static yyjson_mut_val *settings_read_file(const char *given)
         (void)printf("Reading %s.\n", path);
     }
     return settings_parse(path, text_take(&text));
+}
+
+yyjson_mut_val *settings_read_file(const char *path)
+{
+    yyjson_mut_val *given = read_file(path);
+
+    /* A key without a value is what remains when its entries are commented out. */
+    for (size_t i = 0; given != NULL && i < ARRAY_LEN(settings); i++) {
+        if (yyjson_mut_is_null(kube_json_get(given, settings[i].key))) {
+            json_set(given, settings[i].key, NULL);
+        }
+    }
+    return given;
 }
 
 /* "NAME" adds a name, and "NAME-" removes it. */
@@ -236,8 +260,9 @@ static bool settings_change_names(yyjson_mut_val *given, struct kvs_view change)
     return true;
 }
 
-static bool
-settings_add_flags(yyjson_mut_val *given, const struct settings_flags *f, yyjson_mut_val *so_far)
+bool settings_add_flags(yyjson_mut_val *given,
+                        const struct settings_flags *f,
+                        yyjson_mut_val *so_far)
 {
     const char *const texts[][2] = {{"name", f->name},
                                     {"dataDir", f->data_dir},
@@ -311,11 +336,9 @@ const struct given *settings_gather(const struct settings_flags *flags, yyjson_m
     yyjson_mut_val *given = settings_read_file(flags->config);
     bool ok = given != NULL;
 
-    /* A key without a value is what remains when its entries are commented out. */
-    for (size_t i = 0; ok && i < ARRAY_LEN(settings); i++) {
-        if (yyjson_mut_is_null(kube_json_get(given, settings[i].key))) {
-            json_set(given, settings[i].key, NULL);
-        }
+    if (kube_json_get(given, SETTINGS_LOCAL) != NULL) {
+        (void)fail("warning: the setting " SETTINGS_LOCAL " is only for keelson start and run");
+        json_set(given, SETTINGS_LOCAL, NULL);
     }
     inherit(given, ok ? flags->inherited : NULL);
     if (!ok || !settings_add_flags(given, flags, so_far)) {

@@ -40,6 +40,17 @@ struct settings_flags {
  * cluster's or the machine's document; may be NULL). */
 const struct given *settings_gather(const struct settings_flags *flags, yyjson_mut_val *so_far);
 
+/* The steps of settings_gather, for local clusters. Their own settings are below this key. */
+#define SETTINGS_LOCAL "local"
+/* The unchecked mapping in a file; `path` NULL: in the machine's file, if there is one. */
+yyjson_mut_val *settings_read_file(const char *path);
+bool settings_add_flags(yyjson_mut_val *given,
+                        const struct settings_flags *f,
+                        yyjson_mut_val *so_far);
+bool settings_is_known(const char *key); /* prints nothing */
+/* May bring `value` into its usual spelling. */
+bool settings_check_one(const char *key, yyjson_mut_val *value);
+
 /* Why the program refuses these flags; NULL if it accepts them. Prints nothing. */
 const char *settings_refusal(enum component_id id, yyjson_mut_val *flags);
 
