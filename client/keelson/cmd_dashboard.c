@@ -37,6 +37,8 @@ static const struct flag flags[] = {
     {NULL, "etcd-certfile", FLAG_STRING, &given.store_tls.cert_file, "FILE",
      "a client certificate for --etcd-servers"},
     {NULL, "etcd-keyfile", FLAG_STRING, &given.store_tls.key_file, "FILE", "its key"},
+    {NULL, "cluster", FLAG_STRING, &given.cluster.cluster, "NAME",
+     "show the local cluster of this name"},
 };
 
 static bool check_flags(void)
@@ -58,7 +60,7 @@ static bool choose_cluster(struct cluster *c, struct upstream *u)
     static char path[PATH_MAX];
     const char *variable = getenv("KUBECONFIG");
     const char *home = getenv("HOME");
-    bool has_dir = given.cluster.dir != NULL;
+    bool has_dir = given.cluster.dir != NULL || given.cluster.cluster != NULL;
 
     u->files = given.kubeconfig;
     if (u->files == NULL && !has_dir && variable != NULL && *variable != '\0') {
@@ -136,4 +138,5 @@ const struct subcommand dashboard_command = {
                    "also see the store, where it can be reached.",
     .flags = flags,
     .n_flags = ARRAY_LEN(flags),
+    .n_first = ARRAY_LEN(flags) - 1, /* --c is short for --context */
     .run = run_dashboard};

@@ -1,48 +1,34 @@
-/* keelson start: the supervisor in the foreground, or in the background with this process waiting
- * until everything is ready. */
-#include <errno.h>
-#include <fcntl.h>
-#include <signal.h>
+/* keelson start: settles the cluster's options, has it launched, and says how to use it. */
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/mman.h>
-#include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
-#include "base/path.h"
+#include "cluster/local/caller.h"
 #include "cluster/local/dns_relay.h"
 #include "cluster/local/encryption.h"
+#include "cluster/local/ending.h"
 #include "cluster/local/extra_config.h"
 #include "cluster/local/kubeconfig.h"
+#include "cluster/local/pause.h"
 #include "cluster/local/ports.h"
-#include "cluster/local/rootless.h"
+#include "cluster/local/roster.h"
+#include "cluster/local/saved.h"
 #include "cluster/local/variables.h"
 #include "cluster/plan/user_flags.h"
+#include "cluster/script/deadline.h"
 #include "cluster/script/shell.h"
 #include "commands.h"
 #include "kube/object/schema/version.h"
+#include "start_launch.h"
 #include "start_options.h"
 
 struct start {
-    struct cluster *c;
-    struct timespec began;
-    bool merge;
-    int64_t admin_changed_ns;
-    int tell;       /* a pipe to who waits; -1: the screen is ours */
-    int complaints; /* of rootlesskit; -1: it is not used */
+    struct launch launch;
+    uint64_t began_ms;
+    unsigned earlier_port;
+    const char *merge_into; /* NULL: no merge */
 };
 
-#define READY "ready"
-
-static void say_program(const struct cluster *c, const char *name)
-{
-    char path[2 * CLUSTER_PATH_MAX];
-
-    (void)path_format(path, sizeof path, "%s/%s", c->bin, name);
-    shell_write(stdout, path);
-}
+/* --- what it prints --------------------------------------------------------------------------- */
 
 static void say_list(const char *flag, const struct flag_list *list)
 {
@@ -53,26 +39,26 @@ static void say_list(const char *flag, const struct flag_list *list)
     }
 }
 
-static void start_say(struct start *s)
+static void start_say(const struct start *s)
 {
-    const struct cluster *c = s->c;
-    struct timespec now;
-    double seconds;
+    const struct cluster *c = s->launch.c;
 
-    (void)clock_gettime(CLOCK_MONOTONIC, &now);
-    seconds =
-        (double)(now.tv_sec - s->began.tv_sec) + (double)(now.tv_nsec - s->began.tv_nsec) / 1e9;
     say_list("--extra-config", &c->extra_config);
     if (c->options.machines > 0) {
         say_list("--ports", &c->ports);
     }
+    if (s->earlier_port != 0 && s->earlier_port != c->options.port) {
+        (void)printf(
+            "The API server has moved from port %u; copies of its kubeconfig are outdated.\n",
+            s->earlier_port);
+    }
     (void)printf(
         "\nKubernetes %s is up after %.1f s at https://127.0.0.1:%u. In another terminal:\n\n"
         "  eval \"$(",
-        KUBE_VERSION, seconds, c->options.port);
-    say_program(c, "keelson");
-    (void)printf(" env --dir ");
-    shell_write(stdout, c->dir);
+        KUBE_VERSION, (double)(deadline_now_ms() - s->began_ms) / 1e3, c->options.port);
+    shell_write(stdout, textf("%s/keelson", c->bin));
+    (void)printf(" env %s ", c->options.cluster != NULL ? "--cluster" : "--dir");
+    shell_write(stdout, c->options.cluster != NULL ? c->options.cluster : c->dir);
     (void)printf(")\"   # for kubectl, etcdctl and kvctl\n"
                  "  kubectl get nodes\n"
                  "  kubectl create deployment nginx --image=nginx --replicas=3\n"
@@ -80,262 +66,191 @@ static void start_say(struct start *s)
                  "  kubectl get pods,endpointslices -o wide\n"
                  "  etcdctl endpoint status --cluster -w table\n"
                  "  ");
-    say_program(c, "kvctl");
+    shell_write(stdout, textf("%s/kvctl", c->bin));
     (void)printf(" get --prefix --keys-only /registry/pods/\n\n");
     (void)fflush(stdout);
 }
 
-/* The API server has made the administrator's credentials: they go where people look for them. */
-static int start_finish(struct start *s)
+/* Standard output belongs to the command of a throwaway cluster. */
+static int start_announce(struct launch *l)
 {
-    struct kvs_error error = {0};
+    const struct start *s = container_of(l, struct start, launch);
+    int status;
 
-    if (variables_keep(s->c, &error) != 0 || kubeconfig_write(s->c, &error) != 0) {
-        (void)fprintf(stderr, "keelson: %s\n", error.msg);
-        return 1;
+    if (!l->c->options.is_throwaway) {
+        start_say(s);
     }
-    start_say(s);
-    if (s->c->options.machines > 0) {
+    if (l->c->options.machines > 0) {
         resolvers_warn();
     }
-    return s->merge ? cmd_merge(s->c) : 0;
-}
-
-static void start_ready(void *ctx)
-{
-    struct start *s = ctx;
-    struct kvs_error error = {0};
-
-    /* Only now, so that a value that prevents the start is not remembered. */
-    s->c->saved.extra_config = s->c->extra_config;
-    s->c->saved.ports = s->c->ports;
-    if (cluster_save(s->c, &error) != 0) {
-        (void)dprintf(s->tell < 0 ? STDERR_FILENO : s->tell, "keelson: %s\n", error.msg);
-        (void)raise(SIGTERM);
-        return;
-    }
-    if (s->tell < 0) {
-        (void)start_finish(s);
+    status = s->merge_into != NULL ? cmd_merge(l->c, s->merge_into) : 0;
+    if (l->foreground) {
         (void)printf("Ctrl-C stops it.\n");
-        (void)fflush(stdout);
-        return;
     }
-    (void)dprintf(s->tell, READY);
-    (void)close(s->tell);
-}
-
-static void start_tick(void *ctx)
-{
-    kubeconfig_follow(((struct start *)ctx)->c, &((struct start *)ctx)->admin_changed_ns);
-}
-
-/* `keelson node` has changed the settings. */
-static void start_reload(void *ctx)
-{
-    const struct start *s = ctx;
-
-    cluster_load(s->c);
-    cluster_switch_machines(s->c);
-}
-
-static int start_run(struct start *s)
-{
-    struct cluster *c = s->c;
-    struct supervisor supervisor = {.parts = c->parts,
-                                    .n_parts = c->n_parts,
-                                    .log_dir = c->log_dir,
-                                    .state_dir = c->run_dir,
-                                    .ready = start_ready,
-                                    .tick = start_tick,
-                                    .reload = start_reload,
-                                    .ctx = s};
-    struct kvs_error error = {0};
-    int err;
-
-    err = supervisor_run(&supervisor, &error);
-    cluster_release(c);
-    if (err != 0) {
-        (void)dprintf(s->tell < 0 ? STDERR_FILENO : s->tell, "keelson: %s\n%s", error.msg,
-                      extra_config_hint(c));
-        return 1;
-    }
-    return 0;
-}
-
-/* The supervisor, away from the terminal. */
-static void start_background(struct start *s)
-{
-    int null = open("/dev/null", O_RDWR | O_CLOEXEC);
-
-    (void)setsid();
-    (void)dup2(null, STDIN_FILENO);
-    (void)dup2(null, STDOUT_FILENO);
-    (void)dup2(null, STDERR_FILENO);
-    if (!cluster_lock(s->c)) {
-        (void)dprintf(s->tell, "keelson: another process is already starting this cluster\n");
-        _exit(1);
-    }
-    _exit(start_run(s));
-}
-
-/* The same for an ordinary user, whose cluster needs more around it. What rootlesskit has to say is
- * of interest if it fails. */
-static void start_rootless(struct start *s, bool foreground)
-{
-    int null = open("/dev/null", O_RDWR | O_CLOEXEC);
-
-    if (!foreground) {
-        (void)setsid();
-        (void)dup2(null, STDIN_FILENO);
-    }
-    (void)dup2(s->tell, STDOUT_FILENO);
-    (void)dup2(s->complaints, STDERR_FILENO);
-    rootless_run(s->c);
-    (void)dprintf(s->tell, "keelson: rootlesskit: %s\n", strerror(errno));
-    _exit(1);
-}
-
-static bool ends_with_ready(const char *text, size_t len)
-{
-    return len >= strlen(READY) && memcmp(text + len - strlen(READY), READY, strlen(READY)) == 0;
-}
-
-static int start_wait(struct start *s, int from)
-{
-    char text[4096];
-    size_t len = 0;
-    ssize_t got;
-
-    /* Others than the cluster may have the pipe open for longer. */
-    while (!ends_with_ready(text, len) && len < sizeof text - 1 &&
-           (got = read(from, text + len, sizeof text - 1 - len)) > 0) {
-        len += (size_t)got;
-    }
-    if (ends_with_ready(text, len)) {
-        return start_finish(s);
-    }
-    if (len == 0 && s->complaints >= 0) {
-        got = pread(s->complaints, text, sizeof text - 1, 0);
-        len = got > 0 ? (size_t)got : 0;
-    }
-    text[len] = '\0';
-    (void)fprintf(stderr, "%s",
-                  len == 0 ? "keelson: the supervisor process exited unexpectedly\n" : text);
-    return 1;
-}
-
-/* What Ctrl-C sends goes to all of them; this one ends last. */
-static int start_stay(pid_t pid)
-{
-    int status = 0;
-
-    (void)signal(SIGINT, SIG_IGN);
-    (void)printf("Ctrl-C stops it.\n");
     (void)fflush(stdout);
-    while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {
-    }
-    return WIFEXITED(status) ? WEXITSTATUS(status) : 1;
+    return status;
 }
 
-/* In another process, of which this one hears when the cluster is ready. */
-static int start_apart(struct start *s, bool rootless, bool foreground)
-{
-    int ends[2];
-    int status;
-    pid_t pid;
+/* --- a cluster that runs already -------------------------------------------------------------- */
 
-    s->complaints = rootless ? memfd_create("complaints", MFD_CLOEXEC) : -1;
-    if (pipe2(ends, O_CLOEXEC) != 0 || (pid = fork()) < 0) {
-        (void)fprintf(stderr, "keelson: %s\n", strerror(errno));
+static bool lists_differ(const struct flag_list *a, const struct flag_list *b)
+{
+    yyjson_mut_val *items = jsonf("[]");
+    bool differ = a->n != b->n;
+
+    for (size_t i = 0; i < a->n; i++) {
+        json_push(items, a->items[i]);
+    }
+    for (size_t i = 0; i < b->n; i++) {
+        differ = differ || !json_has(items, b->items[i]);
+    }
+    return differ;
+}
+
+/* The options that would change the cluster, as a JSON list. NULL if they are invalid. */
+static yyjson_mut_val *start_changes(struct cluster *c)
+{
+    const struct cluster_options o = c->options;
+    const struct cluster_saved *s = &c->saved;
+    unsigned hollow = s->has_hollow ? s->hollow : cluster_usual_hollow(s->machines);
+    yyjson_mut_val *config = cluster_changed_config(c);
+    yyjson_mut_val *changes = jsonf("[]");
+
+    c->options.machines = s->machines;
+    if (!extra_config_settle(c) || !ports_settle(c)) {
+        return NULL;
+    }
+    const struct {
+        const char *name;
+        bool differs;
+    } options[] = {{"--nodes", o.store_nodes != 0 && o.store_nodes != s->store_nodes},
+                   {"--machines", o.machines != CLUSTER_NOT_GIVEN && o.machines != s->machines},
+                   {"--hollow", o.hollow != CLUSTER_NOT_GIVEN && o.hollow != hollow},
+                   {"--name", o.name != NULL && !text_is(o.name, s->name)},
+                   {"--port", o.port != 0 && o.port != s->port},
+                   {"--store-port", o.store_port != 0 && o.store_port != s->store_port},
+                   {"--extra-config", lists_differ(&c->extra_config, &s->extra_config)},
+                   {"--ports", lists_differ(&c->ports, &s->ports)}};
+
+    for (size_t i = 0; i < ARRAY_LEN(options); i++) {
+        if (options[i].differs) {
+            json_push(changes, options[i].name);
+        }
+    }
+    JSON_EACH_KEY(key, config) {
+        if (!kube_json_equal(yyjson_mut_obj_iter_get_val(key),
+                             kube_json_get(s->config, json_str(key, "")))) {
+            json_push(changes, json_str(key, ""));
+        }
+    }
+    return changes;
+}
+
+static int start_again(struct cluster *c, const struct start_wanted *wanted, const char *merge_into)
+{
+    yyjson_mut_val *changes;
+
+    if (!wanted->unless_running) {
+        (void)fail("the cluster in %s is already running", c->dir);
+        if (c->options.ports.n > 0 || c->options.extra_config.n > 0) {
+            (void)fail("to change its flags, run keelson stop first");
+        }
         return 1;
     }
-    if (pid == 0) {
-        (void)close(ends[0]);
-        s->tell = ends[1];
-        if (rootless) {
-            start_rootless(s, foreground);
-        }
-        start_background(s);
+    if (!pause_await_ready(c)) {
+        return 1;
     }
-    (void)close(ends[1]);
-    status = start_wait(s, ends[0]);
-    return status == 0 && foreground ? start_stay(pid) : status;
+    cluster_load(c);
+    changes = start_changes(c);
+    if (changes == NULL) {
+        return 1;
+    }
+    if (yyjson_mut_arr_size(changes) > 0) {
+        (void)fail("the cluster in %s is running with other values of %s; to change them, run "
+                   "keelson stop first",
+                   c->dir, text_joined(changes, ", "));
+        return 1;
+    }
+    (void)printf("The cluster is already running at https://127.0.0.1:%u.\n", c->saved.port);
+    return merge_into != NULL ? cmd_merge(c, merge_into) : 0;
 }
 
-static int start_fail(const struct kvs_error *error)
+/* --- starting --------------------------------------------------------------------------------- */
+
+/* A copy that has never been ready may lack files, so it is only ever made again. */
+static bool start_copy(struct cluster *c, const struct start_wanted *wanted)
 {
-    (void)fprintf(stderr, "keelson: %s\n", error->msg);
-    return 1;
+    struct kvs_error error = {0};
+
+    if (c->saved.is_unfinished_copy && wanted->from == NULL) {
+        return fail("the copy in %s was not finished; give --from again, or run keelson delete",
+                    c->dir);
+    }
+    if (wanted->from == NULL) {
+        return true;
+    }
+    if (c->saved.is_unfinished_copy && cluster_remove(c, &error) != 0) {
+        return fail("%s", error.msg);
+    }
+    cluster_load(c);
+    if (!cluster_exists(c)) {
+        return saved_copy(c, wanted->from);
+    }
+    if (wanted->unless_running) {
+        (void)printf("The cluster exists, so it starts with its own data, and not from %s.\n",
+                     wanted->from);
+        return true;
+    }
+    return fail("--from creates a cluster, but %s has one; run keelson delete first", c->dir);
 }
 
-int cmd_start(struct cluster *c, bool foreground, bool merge)
+static bool start_settle(struct cluster *c)
 {
-    struct start s = {.c = c, .merge = merge, .tell = -1, .complaints = -1};
     struct kvs_error error = {0};
     struct plan_settings settings;
-    bool rootless;
 
-    (void)clock_gettime(CLOCK_MONOTONIC, &s.began);
-    if (cluster_pid(c) != 0) {
-        (void)fprintf(stderr, "keelson: the cluster in %s is already running\n", c->dir);
-        if (c->options.ports.n > 0 || c->options.extra_config.n > 0) {
-            (void)fputs("keelson: to change its flags, run keelson stop first\n", stderr);
-        }
-        return 1;
-    }
     if (cluster_exists(c)) {
         user_flags_warn_of_registration(&c->options.extra_config);
     }
     if (cluster_settle(c, &error) != 0 || variables_restore(c, &error) != 0) {
-        return start_fail(&error);
+        return fail("%s", error.msg);
     }
     if (!extra_config_settle(c) || !extra_config_check(c) || !ports_settle(c) || !ports_check(c)) {
-        return 1;
+        return false;
     }
     settings = cluster_plan_settings(c);
-    if (!encryption_check(&settings, variables_name_own_key(c->dir))) {
-        return 1;
+    return encryption_check(&settings, variables_name_own_key(c->dir));
+}
+
+int cmd_start(struct cluster *c, const struct start_wanted *wanted)
+{
+    struct start s = {.launch = {c, wanted->foreground, start_announce},
+                      .began_ms = deadline_now_ms(),
+                      .merge_into = wanted->merge ? kubeconfig_of_user(c) : NULL};
+    enum roster_entry entry = roster_enter(c);
+
+    if (entry != ROSTER_ENTERED) {
+        return entry == ROSTER_RUNNING ? start_again(c, wanted, s.merge_into) : 1;
     }
-    rootless = geteuid() != 0 && c->options.machines > 0;
-    if (!rootless && cluster_prepare(c, &error) != 0) {
-        cluster_release(c);
-        return start_fail(&error);
+    caller_forget();
+    (void)roster_sweep(false);
+    s.earlier_port = c->saved.port;
+    if (!start_copy(c, wanted) || !start_settle(c)) {
+        (void)close(c->record);
+        (void)roster_sweep(false);
+        return 1;
     }
     if (c->missing[0] != '\0') {
-        (void)printf("Pods are simulated: containers need %s.\n", c->missing);
-        (void)fflush(stdout);
+        (void)fprintf(c->options.is_throwaway ? stderr : stdout,
+                      "Pods are simulated: containers need %s.\n", c->missing);
     }
-    if (rootless || !foreground) {
-        return start_apart(&s, rootless, foreground);
-    }
-    if (cluster_lock(c)) {
-        return start_run(&s);
-    }
-    (void)fprintf(stderr, "keelson: another process is already starting this cluster\n");
-    return 1;
+    (void)fflush(stdout);
+    return start_launch(&s.launch);
 }
 
-int cmd_run(struct cluster *c)
-{
-    struct start s = {.c = c, .tell = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 3), .complaints = -1};
-    const char *config = getenv(ROOTLESS_CONFIG);
-    struct kvs_error error = {0};
+/* --- the command ------------------------------------------------------------------------------ */
 
-    c->is_rootless = true;
-    c->options.replaces_flags = true;
-    c->options.config = config != NULL ? json_parse(view_str(config)) : NULL;
-    (void)unsetenv(ROOTLESS_CONFIG);
-    if (cluster_settle(c, &error) != 0 || !extra_config_settle(c) || !ports_settle(c) ||
-        cluster_prepare(c, &error) != 0) {
-        (void)dprintf(s.tell, "keelson: %s\n", error.msg);
-        return 1;
-    }
-    if (!cluster_lock(c)) {
-        (void)dprintf(s.tell, "keelson: another process is already starting this cluster\n");
-        return 1;
-    }
-    return start_run(&s);
-}
+static bool unless_running;
 
 static int run_start(const char *const *words, size_t n_words)
 {
@@ -347,10 +262,19 @@ static int run_start(const char *const *words, size_t n_words)
     if (c == NULL) {
         return status;
     }
-    return start_options_apply(c) ? cmd_start(c, local_given.foreground, local_given.merge) : 1;
+    if (!start_options_apply(c)) {
+        return 1;
+    }
+    return cmd_start(c, &(struct start_wanted){.from = start_given.from,
+                                               .foreground = local_given.foreground,
+                                               .merge = local_given.merge,
+                                               .unless_running = unless_running});
 }
 
-static const struct flag flags[] = {START_FLAGS};
+static const struct flag flags[] = {
+    START_FLAGS,
+    {NULL, "unless-running", FLAG_BOOL, &unless_running, "",
+     "succeed if the cluster is already running with these options, once it is ready"}};
 
 const struct subcommand start_command = {
     .name = "start",
@@ -359,5 +283,5 @@ const struct subcommand start_command = {
         "Starts the cluster, and creates it first if needed. Returns when all components "
         "are ready. Nodes run containers if this machine can; otherwise they simulate "
         "pods.",
-    LOCAL_SHOWING(flags, "dir foreground merge " START_SHOWN),
+    LOCAL_SHOWING(flags, "dir foreground merge unless-running " START_SHOWN),
     .run = run_start};

@@ -1,4 +1,5 @@
 /* keelson status: a component is Running if its process has started and its health check passes. */
+#include <fcntl.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -205,7 +206,10 @@ int cmd_status(struct cluster *c)
 
     apiserver->bit = BAD_ALL;
     if (c->saved.machines == 0) {
-        kubelet = check_simulator(&all, "kubelet", textf("unix://%s/kubelet.sock", c->run_dir));
+        int sockets = open(c->run_dir, O_PATH | O_CLOEXEC); /* its path may be too long for one */
+
+        kubelet = check_simulator(&all, "kubelet",
+                                  textf("unix:///proc/self/fd/%d/kubelet.sock", sockets));
     }
     for (unsigned i = 0; cluster_next_machine(c, &i);) {
         check_machine(&all, i);

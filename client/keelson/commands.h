@@ -4,18 +4,24 @@
 
 #include "cluster/local/cluster.h"
 
-/* `merge`: the cluster's context goes into the user's kubeconfig, too. */
-int cmd_start(struct cluster *c, bool foreground, bool merge);
-/* The cluster itself, inside of what rootless.h has made. Says "ready" on standard output, or what
- * is wrong. */
-int cmd_run(struct cluster *c);
+struct start_wanted {
+    const char *from; /* a saved cluster to copy; may be NULL */
+    bool foreground;
+    bool merge; /* the cluster's context goes into the user's kubeconfig, too */
+    bool unless_running;
+};
+
+int cmd_start(struct cluster *c, const struct start_wanted *wanted);
+/* start_launch.c: the cluster itself, inside of what rootless.h has made. Says "ready" on standard
+ * output, or what is wrong. */
+int cmd_start_inside(struct cluster *c);
 int cmd_status(struct cluster *c);
 int cmd_restart(struct cluster *c);
 int cmd_stop(struct cluster *c);
 int cmd_delete(struct cluster *c);
 /* Prints the cluster's own; or merges it, and says where. */
 int cmd_kubeconfig(struct cluster *c, bool merge);
-int cmd_merge(const struct cluster *c);
+int cmd_merge(const struct cluster *c, const char *file);
 /* Prints what a shell needs for kubectl, etcdctl and kvctl: eval "$(keelson env)". */
 int cmd_env(struct cluster *c);
 

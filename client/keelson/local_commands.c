@@ -32,7 +32,7 @@ static int run_cluster(const char *const *words, size_t n_words)
 
     (void)words;
     (void)n_words;
-    return c != NULL ? cmd_run(c) : status;
+    return c != NULL ? cmd_start_inside(c) : status;
 }
 
 /* Also the internal command that rootless.h runs. */
@@ -311,10 +311,14 @@ static const struct subcommand service = {
 
 const struct subcommand *const local_commands[] = {
     &start_command,
+    &run_command,
+    &list_command,
     &status_command,
     &restart,
     &stop,
     &delete,
+    &prune_command,
+    &save_command,
     &kubeconfig,
     &env,
     &logs,

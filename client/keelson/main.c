@@ -1,7 +1,10 @@
 /* keelson: runs a local cluster, or installs one on this machine. */
+#include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "agent/agent.h"
 #include "agent/tunnel.h"
@@ -32,11 +35,24 @@ static void extend_path(void)
     }
 }
 
+/* Otherwise the first files that it opens would take their places. */
+static void open_standard_descriptors(void)
+{
+    int fd;
+
+    do {
+        fd = open("/dev/null", O_RDWR);
+    } while (fd >= 0 && fd <= STDERR_FILENO);
+    (void)close(fd);
+}
+
 int main(int argc, char **argv)
 {
     const char *first = argc > 1 ? argv[1] : "";
     struct command_line line = {0};
 
+    open_standard_descriptors();
+    (void)signal(SIGCHLD, SIG_DFL); /* if the caller ignores it, no child can be waited for */
     extend_path();
     if (strcmp(first, "run-node") == 0) {
         return node_main(argc - 2, argv + 2);

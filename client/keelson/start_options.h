@@ -7,6 +7,7 @@
 
 struct start_given {
     const char *config;
+    const char *from;
     const char *bind_address;
     struct flag_list tls_sans;
     struct flag_list enable;
@@ -20,6 +21,8 @@ extern struct start_given start_given;
     LOCAL_FLAGS,                                                                                   \
     {NULL, "config", FLAG_STRING, &start_given.config, "FILE",                                     \
      "read settings from this file, which has the form of keelson init's; flags override it"},     \
+    {NULL, "from", FLAG_STRING, &start_given.from, "FOLDER",                                       \
+     "create the cluster as a copy of one that keelson save has written"},                         \
     {NULL, "bind-address", FLAG_STRING, &start_given.bind_address, "ADDRESS",                      \
      "the API server also listens on this address, or with 0.0.0.0 on all. Later starts keep "     \
      "it; 127.0.0.1 removes it"},                                                                  \
@@ -31,7 +34,7 @@ extern struct start_given start_given;
 /* clang-format on */
 
 #define START_SHOWN                                                                                \
-    "cluster config nodes machines hollow name port store-port extra-config ports "                \
+    "cluster config from nodes machines hollow name port store-port extra-config ports "           \
     "emulated-version bind-address tls-san enable disable"
 
 /* Completes `c->options` from these flags and the file. False after printing what is wrong. */

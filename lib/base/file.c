@@ -3,9 +3,12 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/fs.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -100,6 +103,22 @@ static int fill_temporary(int fd, struct kvs_view content, const struct file_opt
     return err;
 }
 
+static int overwrite(const char *path, struct kvs_view content)
+{
+    int fd = open(path, O_WRONLY | O_CLOEXEC);
+    int err;
+
+    if (fd < 0) {
+        return errno;
+    }
+    err = file_write_all(fd, content);
+    if (err == 0 && (ftruncate(fd, (off_t)content.len) != 0 || fsync(fd) != 0)) {
+        err = errno;
+    }
+    (void)close(fd);
+    return err;
+}
+
 int file_replace(const char *path, struct kvs_view content, const struct file_options *options)
 {
     char temporary[PATH_MAX];
@@ -124,5 +143,25 @@ int file_replace(const char *path, struct kvs_view content, const struct file_op
         err = errno;
     }
     (void)unlink(temporary);
+    return err == EBUSY && options->may_overwrite ? overwrite(path, content) : err;
+}
+
+int file_copy(const char *from, const char *to, mode_t mode, bool sync)
+{
+    int in = open(from, O_RDONLY | O_CLOEXEC);
+    int out = in < 0 ? -1 : open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+    ssize_t sent = out < 0 ? -1 : ioctl(out, FICLONE, in) == 0 ? 0 : 1;
+    int err;
+
+    while (sent > 0) {
+        sent = sendfile(out, in, NULL, 1 << 30);
+    }
+    err = sent < 0 || (sync && fsync(out) != 0) ? errno : 0;
+    if (out >= 0 && close(out) != 0 && err == 0) {
+        err = errno;
+    }
+    if (in >= 0) {
+        (void)close(in);
+    }
     return err;
 }

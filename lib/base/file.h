@@ -22,7 +22,9 @@ struct file_options {
     bool set_owner;  /* to `uid` and `gid` */
     uid_t uid;
     gid_t gid;
-    bool sync;        /* fsync the content before it gets its name; the directory is not synced */
+    bool sync; /* fsync the content before it gets its name; the directory is not synced */
+    /* A file that is a mount point cannot be replaced; it is then overwritten, not atomically. */
+    bool may_overwrite;
     bool create_only; /* leave an existing file as it is, and succeed */
 
     /* The temporary file is PATH.new by default. Only one process may use that name at a time, and
@@ -36,5 +38,9 @@ struct file_options {
  * unchanged and the temporary file is removed. */
 KVS_MUST_USE int
 file_replace(const char *path, struct kvs_view content, const struct file_options *options);
+
+/* Copies the content of `from` to the new file `to`, which gets `mode` less the umask. The two
+ * share their blocks if the file system can do that. A failure may leave a part of `to`. */
+KVS_MUST_USE int file_copy(const char *from, const char *to, mode_t mode, bool sync);
 
 #endif

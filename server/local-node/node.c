@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/notify.h"
 #include "base/path.h"
+#include "cluster/local/cgroups.h"
 #include "cluster/local/extra_config.h"
 #include "cluster/script/capable.h"
 #include "cluster/script/run.h"
@@ -42,7 +43,7 @@ static bool node_read(struct node *n, int argc, char **argv)
     fabric_node(&n->fabric, n->number, n->address);
     node_folder(n->dir, n->name, n->folder);
     (void)path_format(n->cgroup, sizeof n->cgroup, "/%s-%u-%08x", n->fabric.bridge, n->number,
-                      node_cgroup_id(n->dir));
+                      cgroups_id(n->dir));
     return true;
 }
 

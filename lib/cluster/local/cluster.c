@@ -11,10 +11,13 @@
 
 #include "base/assert.h"
 #include "base/error.h"
+#include "base/file.h"
 #include "base/path.h"
+#include "cluster/local/cgroups.h"
 #include "cluster/local/encryption.h"
 #include "cluster/local/extra_config.h"
 #include "cluster/local/ports.h"
+#include "cluster/local/roster.h"
 #include "cluster/local/variables.h"
 #include "cluster/script/capable.h"
 #include "cluster/script/files.h"
@@ -37,24 +40,33 @@ static void cluster_trim_dir(char *dir)
 
 static bool cluster_find_dir(struct cluster *c)
 {
-    const char *home = getenv("HOME");
     const char *dir = c->options.dir != NULL ? c->options.dir : getenv("KEELSON_HOME");
-    char cwd[CLUSTER_PATH_MAX / 2];
-    int len;
+    char cwd[PATH_MAX];
 
-    if (dir != NULL && dir[0] == '/') {
-        len = snprintf(c->dir, sizeof c->dir, "%s", dir);
-    } else if (dir != NULL && getcwd(cwd, sizeof cwd) != NULL) {
-        len = snprintf(c->dir, sizeof c->dir, "%s/%s", cwd, dir);
-    } else {
-        len = snprintf(c->dir, sizeof c->dir, "%s/.keelson", home == NULL ? "" : home);
+    if (c->options.dir != NULL && c->options.cluster != NULL) {
+        return fail("--dir and --cluster exclude each other");
     }
-    /* A socket's path has some hundred bytes, and the run folder is in it. */
-    if (len < 0 || len > 80) {
-        (void)fprintf(stderr, "keelson: the directory's path is too long for its sockets (maximum "
-                              "80 bytes); choose another one with --dir\n");
+    if (c->options.cluster != NULL || dir == NULL || *dir == '\0') {
+        dir = roster_dir_of(c->options.cluster != NULL ? c->options.cluster : "default");
+    } else if (*dir != '/') {
+        if (getcwd(cwd, sizeof cwd) == NULL) {
+            return fail("cannot find the current directory: %s", strerror(errno));
+        }
+        dir = textf("%s/%s", cwd, dir);
+    }
+    if (dir == NULL) {
         return false;
     }
+    if (strstr(textf("%s/", dir), "/../") != NULL) {
+        dir =
+            files_resolve(dir); /* the cluster may outlive the directory that it is reached from */
+    }
+    if (strlen(dir) > CLUSTER_DIR_MAX || strchr(dir, '\n') != NULL) {
+        return fail("the directory's path must be one line of at most %d bytes; choose another one "
+                    "with --dir",
+                    CLUSTER_DIR_MAX);
+    }
+    (void)snprintf(c->dir, sizeof c->dir, "%s", dir);
     cluster_trim_dir(c->dir);
     return true;
 }
@@ -82,7 +94,7 @@ static bool cluster_find_programs(struct cluster *c)
 
 bool cluster_find(struct cluster *c, const struct cluster_options *options)
 {
-    *c = (struct cluster){.options = *options};
+    *c = (struct cluster){.options = *options, .fabric_claim = -1, .record = -1};
     if (!cluster_find_dir(c) || !cluster_find_programs(c)) {
         return false;
     }
@@ -101,18 +113,18 @@ bool cluster_find(struct cluster *c, const struct cluster_options *options)
 
 /* --- the lock --------------------------------------------------------------------------------- */
 
-static int cluster_open_lock(const struct cluster *c, int flags)
+static int cluster_open_lock(const char *dir, int flags)
 {
     char path[CLUSTER_PATH_MAX];
 
-    (void)path_format(path, sizeof path, "%s/lock", c->run_dir);
+    (void)path_format(path, sizeof path, "%s/run/lock", dir);
     return open(path, flags | O_CLOEXEC, 0600);
 }
 
-pid_t cluster_pid(const struct cluster *c)
+pid_t cluster_pid_in(const char *dir)
 {
     struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
-    int fd = cluster_exists(c) ? cluster_open_lock(c, O_RDWR) : -1;
+    int fd = cluster_open_lock(dir, O_RDWR);
     pid_t pid = 0;
 
     if (fd < 0) {
@@ -123,6 +135,11 @@ pid_t cluster_pid(const struct cluster *c)
     }
     (void)close(fd);
     return pid;
+}
+
+pid_t cluster_pid(const struct cluster *c)
+{
+    return cluster_exists(c) ? cluster_pid_in(c->dir) : 0;
 }
 
 pid_t cluster_part_pid(const struct cluster *c,
@@ -149,12 +166,29 @@ pid_t cluster_machine_pid(const struct cluster *c, unsigned number, bool *ret_re
     return cluster_part_pid(c, c->run_dir, textf("node-%u", number), ret_ready);
 }
 
-bool cluster_lock(const struct cluster *c)
+int cluster_lock(const struct cluster *c)
 {
     struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
-    int fd = cluster_open_lock(c, O_RDWR | O_CREAT);
+    int fd = cluster_open_lock(c->dir, O_RDWR | O_CREAT);
 
-    return fd >= 0 && fcntl(fd, F_SETLK, &lock) == 0; /* open until the process ends */
+    if (fd >= 0 && fcntl(fd, F_SETLK, &lock) != 0) {
+        (void)close(fd);
+        return -1;
+    }
+    return fd;
+}
+
+bool cluster_is_gone(const struct cluster *c, int lock)
+{
+    char path[CLUSTER_PATH_MAX];
+    struct stat held;
+    struct stat there;
+
+    (void)path_format(path, sizeof path, "%s/lock", c->run_dir);
+    if (stat(path, &there) != 0) {
+        return errno == ENOENT || errno == ENOTDIR;
+    }
+    return fstat(lock, &held) == 0 && held.st_ino != there.st_ino;
 }
 
 /* --- parts ------------------------------------------------------------------------------------ */
@@ -273,7 +307,7 @@ static void cluster_add_kubelet(struct cluster *c, int apiserver)
     cluster_arg(p, "--node-ip=172.18.0.1"); /* the others follow */
     cluster_arg(p, "--labels=node-role.kubernetes.io/control-plane=");
     cluster_arg(p, "--static-pods=%s", c->manifest_dir);
-    cluster_arg(p, "--control=unix://%s/kubelet.sock", c->run_dir); /* for `keelson status` */
+    cluster_arg(p, "--control=unix://" CLUSTER_SOCKETS "/kubelet.sock"); /* for `keelson status` */
 }
 
 /* The API server waits for the first store, and the others wait for the API server. */
@@ -320,7 +354,7 @@ static int cluster_follow_plan(struct cluster *c, struct kvs_error *error)
     return err != 0 ? err : cluster_write_files(textf("%s/", c->addon_dir), plan.addons, error);
 }
 
-static int cluster_make_dir(const char *dir, struct kvs_error *error)
+static int make_private_dir(const char *dir, struct kvs_error *error)
 {
     if (mkdir(dir, 0700) == 0 || errno == EEXIST) {
         return 0;
@@ -328,9 +362,16 @@ static int cluster_make_dir(const char *dir, struct kvs_error *error)
     return error_errno(error, dir);
 }
 
+int cluster_make_dir(const struct cluster *c, struct kvs_error *error)
+{
+    errno = file_make_dirs(files_parent(c->dir), roster_name_of(c->dir) != NULL ? 0700 : 0755);
+    return errno == 0 ? make_private_dir(c->dir, error) : error_errno(error, c->dir);
+}
+
 /* Saves what a start has settled. Flags and ports follow when the start has succeeded. */
 static int cluster_save_options(struct cluster *c, struct kvs_error *error)
 {
+    c->saved.can_pause = true;
     c->saved.store_nodes = c->options.store_nodes;
     c->saved.port = c->options.port;
     c->saved.store_port = c->options.store_port;
@@ -345,7 +386,9 @@ static int cluster_open_network(struct cluster *c, struct kvs_error *error)
     int err;
 
     c->fabric = c->saved.fabric;
-    err = fabric_open(&c->fabric, c->dir, c->saved.config, error);
+    c->cgroup_id = cgroups_id(c->dir);
+    roster_note(c);
+    err = fabric_open(&c->fabric, c->dir, c->saved.config, &c->fabric_claim, error);
     if (err != 0) {
         return err;
     }
@@ -360,13 +403,13 @@ int cluster_prepare(struct cluster *c, struct kvs_error *error)
     int err = cluster_exists(c) ? 0 : cluster_claim(c, error);
 
     if (err == 0) {
-        err = cluster_make_dir(c->dir, error);
+        err = cluster_make_dir(c, error);
     }
     if (err == 0) {
         err = cluster_save_options(c, error);
     }
     for (size_t i = 0; err == 0 && i < sizeof dirs / sizeof dirs[0]; i++) {
-        err = cluster_make_dir(dirs[i], error);
+        err = make_private_dir(dirs[i], error);
     }
     if (err == 0) {
         err = kube_pki_ensure_store(c->pki_dir, &pki, error);
@@ -389,8 +432,8 @@ int cluster_prepare(struct cluster *c, struct kvs_error *error)
 
 void cluster_release(const struct cluster *c)
 {
-    if (c->saved.machines > 0 && geteuid() == 0) {
-        cluster_clean_machines(c, 0);
-        fabric_close(c->dir);
+    if (c->fabric_claim >= 0) {
+        (void)cgroups_remove(c->cgroup_id, 0, 0); /* the record still names what remains */
+        (void)fabric_close(&c->fabric);
     }
 }

@@ -12,6 +12,7 @@
 #include "flags/flags.h"
 
 enum {
+    CLUSTER_DIR_MAX = 200,
     CLUSTER_PATH_MAX = 1024,
     CLUSTER_FOUND_MAX = 4096,
     CLUSTER_NAME_MAX = 254,
@@ -22,6 +23,10 @@ enum {
 };
 
 #define CLUSTER_NOT_GIVEN UINT_MAX
+
+/* A socket's path has about a hundred bytes. The supervisor and its parts run in the cluster's
+ * directory, so this path leads them to `run_dir`. */
+#define CLUSTER_SOCKETS "/proc/self/cwd/run"
 
 /* As the command line says. */
 struct cluster_options {
@@ -36,6 +41,7 @@ struct cluster_options {
     struct flag_list extra_config; /* extra_config.h */
     bool replaces_flags;           /* those that are saved no longer count */
     struct flag_list ports;        /* ports.h */
+    bool is_throwaway;             /* throwaway.h */
     yyjson_mut_val *config;        /* changes to cluster_saved.config; may be NULL */
 };
 
@@ -45,16 +51,19 @@ struct cluster_saved {
     unsigned port;
     unsigned store_port;
     unsigned machines;
-    unsigned machine_set;  /* a bit for the number of each; `node delete` leaves gaps */
-    struct fabric fabric;  /* zero if it never had machines */
-    bool has_network_line; /* false if an earlier release has started it last */
+    unsigned machine_set;    /* a bit for the number of each; `node delete` leaves gaps */
+    struct fabric fabric;    /* zero if it never had machines */
+    bool has_network_line;   /* false if an earlier release has started it last */
+    bool can_pause;          /* likewise (pause.h) */
+    bool is_unfinished_copy; /* saved.h */
     struct flag_list extra_config;
     struct flag_list ports;
     bool wants_no_machines; /* --machines 0 was given, as opposed to containers being impossible */
     bool has_hollow;        /* --hollow was given, and is not the default */
     unsigned hollow;
     /* Checked settings, under the keys of the configuration file: addons, registries, tlsSANs,
-     * podCIDR, serviceCIDR, clusterDomain and bindAddress. Any may be absent; NULL: all are. */
+     * podCIDR, serviceCIDR, clusterDomain and bindAddress. Any may be absent; NULL: all are.
+     * port_choice.c has two more. */
     yyjson_mut_val *config;
     char name[CLUSTER_NAME_MAX];   /* of the control plane's node */
     char found[CLUSTER_FOUND_MAX]; /* what was there before it, by line */
@@ -74,6 +83,9 @@ struct cluster {
     char kubeconfig[CLUSTER_PATH_MAX];   /* the one for people */
     char env[CLUSTER_PATH_MAX];          /* settings for shells, as it was last started */
     struct fabric fabric;                /* if there are machines */
+    int fabric_claim;                    /* claim.h; -1: this process has not opened the fabric */
+    unsigned cgroup_id;                  /* cgroups.h; likewise 0 */
+    int record;                          /* roster.h; -1: this process does not hold it */
     char missing[256];                   /* what this machine lacks for containers; "": nothing */
     bool is_rootless;                    /* this process runs inside of rootlesskit */
     struct part parts[PARTS_MAX];
@@ -106,10 +118,11 @@ static inline unsigned cluster_store_ports(const struct cluster *c)
 }
 
 /* For a cluster that is settled: folders, the store's certificates, and the parts. With machines,
- * the network is there afterwards; cluster_release takes it away, also after a crash. KVS_E_*, in
- * words in `error`. */
+ * the network is there afterwards; cluster_release takes it away. KVS_E_*, in words in `error`. */
 KVS_MUST_USE int cluster_prepare(struct cluster *c, struct kvs_error *error);
 void cluster_release(const struct cluster *c);
+/* Creates its directory, and those above it. KVS_E_IO, likewise. */
+KVS_MUST_USE int cluster_make_dir(const struct cluster *c, struct kvs_error *error);
 
 /* machines.c: the parts for nodes that run containers, and what they need to join. KVS_E_*, in
  * words in `error`. */
@@ -118,8 +131,6 @@ KVS_MUST_USE int cluster_add_machines(struct cluster *c, struct kvs_error *error
 KVS_MUST_USE int cluster_identify_machines(const struct cluster *c, struct kvs_error *error);
 /* Turns their parts on and off according to `saved.machine_set`. */
 void cluster_switch_machines(struct cluster *c);
-/* Removes the cgroups that the containers of one were in; 0: of all. */
-void cluster_clean_machines(const struct cluster *c, unsigned number);
 /* Deletes the files of one that has stopped. KVS_E_IO, likewise. */
 KVS_MUST_USE int
 cluster_remove_machine(const struct cluster *c, unsigned number, struct kvs_error *error);
@@ -133,10 +144,6 @@ bool cluster_next_machine(const struct cluster *c, unsigned *number);
 /* The folder of a node in that of its cluster. */
 void node_folder(const char *dir, const char *name, char ret_folder[NODE_PATH_MAX]);
 
-/* Ends the names of a cluster's cgroups. All namespaces share cgroups, and neither the bridge's
- * name nor the folder's path is unique among them. */
-unsigned node_cgroup_id(const char *dir);
-
 /* One more part, and arguments for it as printf would write them. */
 struct part *cluster_add(struct cluster *c, const char *name, const char *program, int after);
 void cluster_arg(struct part *p, const char *format, ...) KVS_PRINTF(2, 3);
@@ -148,9 +155,16 @@ cluster_write_files(const char *prefix, yyjson_mut_val *files, struct kvs_error 
 
 /* settings.c: reads `saved`, if there is a cluster. */
 void cluster_load(struct cluster *c);
+/* settings.c: the text of the file, and the way back. False, silently, if it is no such text. */
+const char *cluster_settings_text(const struct cluster *c);
+bool cluster_settings_parse(const char *text, struct cluster_saved *ret_saved);
 /* settle.c: fills in what the command line has not said. KVS_E_INVALID: a bad name, or ports that
  * others have. */
 KVS_MUST_USE int cluster_settle(struct cluster *c, struct kvs_error *error);
+/* settle.c: a copy of `saved.config`, with the changes of the options. */
+yyjson_mut_val *cluster_changed_config(const struct cluster *c);
+/* settle.c: the number of simulated nodes without --hollow. */
+unsigned cluster_usual_hollow(unsigned machines);
 /* settings.c: writes `saved`. KVS_E_IO, in words in `error`. */
 KVS_MUST_USE int cluster_save(const struct cluster *c, struct kvs_error *error);
 
@@ -160,6 +174,8 @@ KVS_MUST_USE int cluster_claim(struct cluster *c, struct kvs_error *error);
 /* made.c: the same for a cluster that was made without remembering: certificates that are older
  * than it. */
 void cluster_find_older(const struct cluster *c, char ret_found[CLUSTER_FOUND_MAX]);
+/* made.c: whether a cluster makes a file of this path in its folder, outside its nodes. */
+bool cluster_makes(const char *path);
 /* made.c: deletes one file, by its path in the folder, unless it was there before the cluster. */
 void cluster_remove_file(const struct cluster *c, const char *path);
 /* made.c: deletes what the cluster has made, and folders that are empty then. KVS_E_IO, likewise.
@@ -168,6 +184,7 @@ KVS_MUST_USE int cluster_remove(const struct cluster *c, struct kvs_error *error
 
 /* The supervisor's pid; 0: the cluster does not run. It holds a lock for as long as it lives. */
 pid_t cluster_pid(const struct cluster *c);
+pid_t cluster_pid_in(const char *dir);
 /* The pid of a part whose supervisor keeps its state in `folder`; 0: it does not run. `ret_ready`
  * may be NULL. */
 pid_t cluster_part_pid(const struct cluster *c,
@@ -176,7 +193,10 @@ pid_t cluster_part_pid(const struct cluster *c,
                        bool *ret_ready);
 /* The same for the first process of a node that runs containers. */
 pid_t cluster_machine_pid(const struct cluster *c, unsigned number, bool *ret_ready);
-/* Becomes the one who runs it. False if somebody else does. */
-bool cluster_lock(const struct cluster *c);
+/* Becomes the one who runs it, and returns the lock's descriptor. -1 if somebody else does. That
+ * process must not ask for the pid, which would release the lock. */
+int cluster_lock(const struct cluster *c);
+/* Whether the directory with this lock has been deleted or moved. Uses no scratch memory. */
+bool cluster_is_gone(const struct cluster *c, int lock);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "cluster/local/caller.h"
 #include "cluster/plan/user_flags.h"
 #include "cluster/script/run.h"
 #include "cluster/script/scratch.h"
@@ -32,11 +33,28 @@ static bool have_nodes(const struct cluster *c, const struct flag_list *changes)
     return true;
 }
 
+static void anchor_paths(struct flag_list *changes)
+{
+    for (size_t i = 0; i < changes->n; i++) {
+        const char *item = changes->items[i];
+        const char *equals = strchr(item, '=');
+        const char *dot = strchr(item, '.');
+
+        if (equals != NULL && dot != NULL && dot < equals) {
+            changes->items[i] =
+                textf("%.*s=%s", (int)(equals - item), item,
+                      caller_anchor(text_of(view_between(dot + 1, equals)), equals + 1));
+        }
+    }
+}
+
 bool extra_config_settle(struct cluster *c)
 {
     yyjson_mut_val *all = jsonf("{}");
     yyjson_mut_val *items = jsonf("[]");
 
+    anchor_paths(&c->saved.extra_config); /* earlier releases saved them as they were given */
+    anchor_paths(&c->options.extra_config);
     if ((!c->options.replaces_flags && !user_flags_change(all, &c->saved.extra_config)) ||
         !user_flags_change(all, &c->options.extra_config) || !user_flags_check(all, true) ||
         !have_nodes(c, &c->options.extra_config)) {

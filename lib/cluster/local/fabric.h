@@ -15,7 +15,12 @@
 #include "cluster/script/scratch.h"
 #include "kvstore/err.h"
 
-enum { FABRIC_ADDRESS_MAX = 20, FABRIC_NAME_MAX = 16, FABRIC_NUMBERS = 10 };
+enum {
+    FABRIC_ADDRESS_MAX = 20,
+    FABRIC_NAME_MAX = 16,
+    FABRIC_NUMBERS = 100,
+    FABRIC_POD_NUMBERS = 10
+};
 
 struct fabric {
     unsigned number;
@@ -34,16 +39,28 @@ const char *fabric_services(yyjson_mut_val *config);
 /* The address of a node; the first is 1. */
 void fabric_node(const struct fabric *f, unsigned node, char ret_address[FABRIC_ADDRESS_MAX]);
 
+/* The name of this machine's end of a node's cable. */
+const char *fabric_cable(const struct fabric *f, unsigned node);
+
 /* The MAC address of a node, or with 0 of the bridge. They are fixed, so that ARP caches stay right
  * when nodes come and go. */
 void fabric_mac(const struct fabric *f, unsigned node, char ret_mac[FABRIC_ADDRESS_MAX]);
 
 /* Takes the first free number. If `f` is named already, it keeps its pod range and prefers the
- * number of that. `owner` tells this cluster's remains, after a crash, from other clusters.
+ * number of that. `owner` is the cluster's directory. The network counts as abandoned once
+ * `*ret_claim` (claim.h) is closed; that is set also if only a part could be made.
  * KVS_E_UNAVAILABLE, in words in `error`. */
-KVS_MUST_USE int
-fabric_open(struct fabric *f, const char *owner, yyjson_mut_val *config, struct kvs_error *error);
-/* Removes the network of `owner`, if there is one. */
-void fabric_close(const char *owner);
+KVS_MUST_USE int fabric_open(struct fabric *f,
+                             const char *owner,
+                             yyjson_mut_val *config,
+                             int *ret_claim,
+                             struct kvs_error *error);
+/* Removes a network whose claim this process holds. Prints errors. */
+bool fabric_close(const struct fabric *f);
+
+/* Removes the networks that killed clusters have left, and appends the names of their bridges to
+ * `removed`, which may be NULL. `stopped` (may be NULL) is a directory whose cluster is known not
+ * to run. Prints errors. */
+bool fabric_sweep(const char *stopped, yyjson_mut_val *removed);
 
 #endif

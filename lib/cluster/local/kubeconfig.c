@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -12,13 +13,15 @@
 #include "base/file.h"
 #include "base/path.h"
 #include "base/text_file.h"
+#include "cluster/local/roster.h"
+#include "cluster/script/deadline.h"
 #include "cluster/script/files.h"
 #include "kube/access/pki/pki.h"
 #include "kube/object/json/edit.h"
 #include "kube/object/json/lists.h"
 #include "kube/object/json/ring.h"
 
-enum { FILE_BYTES_MAX = 4 << 20 };
+enum { FILE_BYTES_MAX = 4 << 20, LOCK_WAIT_MS = 20000 };
 
 void kubeconfig_context(const struct cluster *c, char ret_name[CONTEXT_MAX])
 {
@@ -31,6 +34,10 @@ void kubeconfig_context(const struct cluster *c, char ret_name[CONTEXT_MAX])
     (void)snprintf(ret_name, CONTEXT_MAX, "keelson");
     if (home_len > 0 && strncmp(c->dir, home, home_len) == 0 &&
         strcmp(c->dir + home_len, "/.keelson") == 0) {
+        return;
+    }
+    if (roster_name_of(c->dir) != NULL) {
+        (void)snprintf(ret_name, CONTEXT_MAX, "keelson-%.40s", folder);
         return;
     }
     for (const char *from = c->dir; *from != '\0'; from++) {
@@ -94,19 +101,23 @@ config_add(struct kube_edit *e, yyjson_mut_val *root, const char *name, yyjson_m
     edit_text(e, root, "current-context", view_str(name));
 }
 
-/* Removes the entries of that name, if their cluster is the one of `from`. */
-static bool
-config_drop(struct kube_edit *e, yyjson_mut_val *root, const char *name, yyjson_mut_val *from)
+/* Whether the cluster of that name in `root` is the one in `from`. */
+static bool config_has(yyjson_mut_val *root, const char *name, yyjson_mut_val *from)
+{
+    yyjson_mut_val *ours =
+        kube_json_list_find(kube_json_get(from, "clusters"), "name", view_str(name));
+
+    return ours != NULL &&
+           kube_json_equal(
+               ours, kube_json_list_find(kube_json_get(root, "clusters"), "name", view_str(name)));
+}
+
+static void config_drop(struct kube_edit *e, yyjson_mut_val *root, const char *name)
 {
     static const char *const lists[] = {"clusters", "users", "contexts"};
     const struct kvs_view view = view_str(name);
-    yyjson_mut_val *ours = kube_json_list_find(kube_json_get(from, "clusters"), "name", view);
     yyjson_mut_val *entry;
 
-    if (ours == NULL || !kube_json_equal(ours, kube_json_list_find(kube_json_get(root, "clusters"),
-                                                                   "name", view))) {
-        return false;
-    }
     for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
         yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(kube_json_get(root, lists[i]));
 
@@ -119,7 +130,6 @@ config_drop(struct kube_edit *e, yyjson_mut_val *root, const char *name, yyjson_
     if (view_equal(kube_json_get_str(root, "current-context"), view)) {
         edit_text(e, root, "current-context", view_str(""));
     }
-    return true;
 }
 
 /* --- files ------------------------------------------------------------------------------------ */
@@ -145,7 +155,7 @@ static yyjson_mut_val *config_read(const char *file, bool may_miss, struct kvs_e
 static int config_replace(const char *file, struct kvs_view text, struct kvs_error *error)
 {
     struct file_options options = {
-        .mode = 0600, .exact_mode = true, .sync = true, .concurrent = true};
+        .mode = 0600, .exact_mode = true, .sync = true, .may_overwrite = true, .concurrent = true};
     struct stat old;
     int reason;
 
@@ -159,41 +169,66 @@ static int config_replace(const char *file, struct kvs_view text, struct kvs_err
     return reason == 0 ? 0 : error_set(error, KVS_E_IO, "%s: %s", file, strerror(reason));
 }
 
-enum config_change {
-    CONFIG_WRITE, /* the file has the context and nothing else */
-    CONFIG_ADD,
-    CONFIG_DROP,
-};
-
-/* Changes the file `to` by the current context of the file `from`. */
-static int config_change(const char *to,
-                         const char *name,
-                         const char *from,
-                         enum config_change change,
-                         struct kvs_error *error)
+static int config_write(const char *file,
+                        const struct kube_edit *e,
+                        yyjson_mut_val *root,
+                        struct kvs_error *error)
 {
-    struct kube_edit edit = {.doc = json_doc()};
-    yyjson_mut_val *root = change == CONFIG_WRITE ? jsonf("{}") : config_read(to, true, error);
-    yyjson_mut_val *source = root == NULL ? NULL : config_read(from, false, error);
-
-    if (source == NULL) {
-        return KVS_E_INVALID;
-    }
-    if (change != CONFIG_DROP) {
-        config_add(&edit, root, name, source);
-    } else if (!config_drop(&edit, root, name, source)) {
-        return 0;
-    }
-    return edit.failed ? error_set(error, KVS_E_NOMEM, "out of memory")
-                       : config_replace(to, json_to_yaml(root), error);
+    return e->failed ? error_set(error, KVS_E_NOMEM, "out of memory")
+                     : config_replace(file, json_to_yaml(root), error);
 }
 
-int kubeconfig_write(const struct cluster *c, struct kvs_error *error)
-{
-    char name[CONTEXT_MAX];
+/* --- the lock --------------------------------------------------------------------------------- */
 
-    kubeconfig_context(c, name);
-    return config_change(c->kubeconfig, name, c->admin_config, CONFIG_WRITE, error);
+/* kubectl creates the same file while it changes a kubeconfig, and leaves it empty. Ours has a text
+ * and is locked, so that one of a killed process can be told. */
+#define LOCK_TEXT "keelson\n"
+
+static void lock_break_if_stale(const char *path)
+{
+    char text[sizeof LOCK_TEXT] = "";
+    int fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+    struct stat info;
+
+    if (fd >= 0 && read(fd, text, sizeof text - 1) > 0 && text_is(text, LOCK_TEXT) &&
+        flock(fd, LOCK_EX | LOCK_NB) == 0 && fstat(fd, &info) == 0 && info.st_nlink > 0) {
+        (void)unlink(path);
+    }
+    (void)close(fd);
+}
+
+struct lock {
+    char path[CLUSTER_PATH_MAX + 8];
+    int fd;
+};
+
+static int lock_take(struct lock *l, const char *file, unsigned wait_ms, struct kvs_error *error)
+{
+    struct deadline deadline = deadline_in(wait_ms);
+
+    (void)path_format(l->path, sizeof l->path, "%s.lock", file);
+    while ((l->fd = open(l->path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600)) < 0) {
+        if (errno != EEXIST) {
+            return error_errno(error, l->path);
+        }
+        lock_break_if_stale(l->path);
+        if (!deadline_pause(&deadline)) {
+            return error_set(
+                error, KVS_E_IO,
+                "%s: another program is changing the kubeconfig; if not, delete this file",
+                l->path);
+        }
+    }
+    if (flock(l->fd, LOCK_EX) == 0) {
+        (void)file_write_all(l->fd, view_str(LOCK_TEXT));
+    }
+    return 0;
+}
+
+static void lock_release(const struct lock *l)
+{
+    (void)unlink(l->path);
+    (void)close(l->fd);
 }
 
 /* --- the user's ------------------------------------------------------------------------------- */
@@ -226,61 +261,81 @@ static void user_choose_file(const struct cluster *c, char ret_file[CLUSTER_PATH
 }
 
 /* Behind links, which stay links. */
-static void user_file(const struct cluster *c, char ret_file[CLUSTER_PATH_MAX])
+const char *kubeconfig_of_user(const struct cluster *c)
 {
-    char *real;
+    char file[CLUSTER_PATH_MAX];
 
-    user_choose_file(c, ret_file);
-    real = realpath(ret_file, NULL);
-    if (real != NULL) {
-        (void)path_format(ret_file, CLUSTER_PATH_MAX, "%s", real);
-        free(real);
-    }
+    user_choose_file(c, file);
+    return files_resolve(file);
 }
 
-/* kubectl takes the same lock when it changes the file. */
-static int user_change(const struct cluster *c,
-                       const char *file,
-                       enum config_change change,
-                       struct kvs_error *error)
+/* Replaces the context of `old` by that of `next`; both are kubeconfigs of one cluster. Without
+ * `old` it adds the context and makes it the current one, and without `next` it removes it. */
+static int user_change_locked(const char *file,
+                              yyjson_mut_val *old,
+                              yyjson_mut_val *next,
+                              struct kvs_error *error)
 {
-    char lock[CLUSTER_PATH_MAX + 8];
-    char name[CONTEXT_MAX];
-    int err;
-    int fd;
+    const char *name = json_str(old != NULL ? old : next, "current-context");
+    yyjson_mut_val *root = config_read(file, true, error);
+    struct kube_edit edit = {.doc = json_doc()};
 
-    kubeconfig_context(c, name);
-    (void)path_format(lock, sizeof lock, "%s.lock", file);
-    fd = open(lock, O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    if (fd < 0) {
-        return error_set(
-            error, KVS_E_IO, "%s: %s", lock,
-            errno == EEXIST ? "another program is changing the kubeconfig; if not, delete this file"
-                            : strerror(errno));
+    if (root == NULL) {
+        return KVS_E_INVALID;
     }
-    err = config_change(file, name, c->kubeconfig, change, error);
-    (void)close(fd);
-    (void)unlink(lock);
+    if (old == NULL) {
+        config_add(&edit, root, name, next);
+    } else if (!config_has(root, name, old)) {
+        return 0; /* the user has changed it, or the name is another cluster's by now */
+    } else if (next == NULL) {
+        config_drop(&edit, root, name);
+    } else {
+        config_put(&edit, root, "clusters", name, "cluster",
+                   json_find(yyjson_mut_arr_get_first(json_find(next, "clusters")), "cluster"));
+    }
+    return config_write(file, &edit, root, error);
+}
+
+static int
+user_change(const char *file, yyjson_mut_val *old, yyjson_mut_val *next, struct kvs_error *error)
+{
+    struct lock lock;
+    int err = lock_take(&lock, file, LOCK_WAIT_MS, error);
+
+    if (err == 0) {
+        err = user_change_locked(file, old, next, error);
+        lock_release(&lock);
+    }
     return err;
 }
 
-int kubeconfig_merge(const struct cluster *c,
-                     char ret_file[CLUSTER_PATH_MAX],
-                     struct kvs_error *error)
+/* What it takes to remove the context once the cluster's directory is gone. It has no key. */
+static void note_merge(const struct cluster *c, const char *file, yyjson_mut_val *own)
 {
-    char *slash;
+    const char *path = roster_file(c->dir, ROSTER_MERGED);
+    yyjson_mut_val *note = jsonf("{}");
 
-    user_file(c, ret_file);
-    slash = strrchr(ret_file, '/');
-    if (slash != NULL) {
-        *slash = '\0';
-        (void)mkdir(ret_file, 0700); /* there already, or the next step fails and says why */
-        *slash = '/';
+    json_set_str(note, "file", file);
+    json_set(note, "current-context", json_find(own, "current-context"));
+    json_set(note, "clusters", json_find(own, "clusters"));
+    if (path != NULL) {
+        (void)files_write(path, view_str(json_text(note)), 0600);
     }
-    if (files_put(textf("%s/merged", c->dir), view_str(ret_file), 0644, error) != 0) {
+}
+
+int kubeconfig_merge(const struct cluster *c, const char *file, struct kvs_error *error)
+{
+    yyjson_mut_val *own = config_read(c->kubeconfig, false, error);
+
+    if (own == NULL) {
+        return KVS_E_INVALID;
+    }
+    (void)mkdir(files_parent(file), 0700); /* there already, or the next steps fail and say why */
+    if (files_put(textf("%s/merged", c->dir), view_str(file), 0644, error) != 0) {
         return KVS_E_IO;
     }
-    return user_change(c, ret_file, CONFIG_ADD, error);
+    note_merge(c, file, own);
+    return user_change(file, NULL, own, error);
 }
 
 /* The user's file that has the cluster's context; empty if there is none. The supervisor calls
@@ -299,12 +354,76 @@ static void merged_file(const struct cluster *c, char ret_file[CLUSTER_PATH_MAX]
     }
 }
 
+int kubeconfig_write(const struct cluster *c, struct kvs_error *error)
+{
+    yyjson_mut_val *old = config_read(c->kubeconfig, false, &(struct kvs_error){0});
+    yyjson_mut_val *source = config_read(c->admin_config, false, error);
+    yyjson_mut_val *own = jsonf("{}");
+    struct kube_edit edit = {.doc = json_doc()};
+    char user[CLUSTER_PATH_MAX];
+    char name[CONTEXT_MAX];
+    int err;
+
+    if (source == NULL) {
+        return KVS_E_INVALID;
+    }
+    kubeconfig_context(c, name);
+    config_add(&edit, own, name, source);
+    err = config_write(c->kubeconfig, &edit, own, error);
+    merged_file(c, user);
+    if (err != 0 || old == NULL || !files_exists(user)) {
+        return err;
+    }
+    note_merge(c, user, own);
+    /* The port may be another one now. */
+    return config_has(own, name, old) ? 0 : user_change(user, old, own, error);
+}
+
 int kubeconfig_forget(const struct cluster *c, struct kvs_error *error)
 {
     char user[CLUSTER_PATH_MAX];
+    yyjson_mut_val *own;
 
     merged_file(c, user);
-    return *user != '\0' && access(user, F_OK) == 0 ? user_change(c, user, CONFIG_DROP, error) : 0;
+    if (!files_exists(user)) {
+        return 0;
+    }
+    own = config_read(c->kubeconfig, false, error);
+    return own == NULL ? KVS_E_INVALID : user_change(user, own, NULL, error);
+}
+
+bool kubeconfig_forget_noted(const char *path)
+{
+    yyjson_mut_val *note = json_parse(files_read(path));
+    const char *file = json_str(note, "file");
+    const char *name = json_str(note, "current-context");
+    struct kvs_error error = {0};
+
+    if (!files_exists(file) || !config_has(config_read(file, true, &error), name, note)) {
+        return true;
+    }
+    if (user_change(file, note, NULL, &error) != 0) {
+        return fail("%s", error.msg);
+    }
+    (void)printf("Removed the context %s from %s.\n", name, file);
+    return true;
+}
+
+/* The supervisor cannot wait for the lock. */
+static bool user_refresh(const char *file, const char *cert)
+{
+    struct lock lock;
+    bool ok;
+
+    if (access(file, F_OK) != 0) {
+        return true;
+    }
+    if (lock_take(&lock, file, 0, &(struct kvs_error){0}) != 0) {
+        return false;
+    }
+    ok = kube_pki_refresh_kubeconfig(file, cert, NULL) == 0;
+    lock_release(&lock);
+    return ok;
 }
 
 void kubeconfig_follow(const struct cluster *c, int64_t *changed_ns)
@@ -321,8 +440,7 @@ void kubeconfig_follow(const struct cluster *c, int64_t *changed_ns)
         return;
     }
     merged_file(c, user);
-    if (kube_pki_refresh_kubeconfig(c->kubeconfig, cert, NULL) == 0 &&
-        kube_pki_refresh_kubeconfig(user, cert, NULL) == 0) {
+    if (kube_pki_refresh_kubeconfig(c->kubeconfig, cert, NULL) == 0 && user_refresh(user, cert)) {
         *changed_ns = now_ns; /* otherwise the next call tries again */
     }
 }

@@ -2,17 +2,15 @@
  * (node.h). */
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
-#include <glob.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/checksum.h"
 #include "base/error.h"
 #include "base/path.h"
 #include "base/tree.h"
+#include "cluster/local/cgroups.h"
 #include "cluster/local/cluster.h"
 #include "cluster/local/dns_relay.h"
 #include "cluster/local/rootless.h"
@@ -118,7 +116,7 @@ int cluster_remove_machine(const struct cluster *c, unsigned number, struct kvs_
     for (size_t i = 0; i < ARRAY_LEN(endings); i++) {
         cluster_remove_file(c, textf("pki/kubelet-%s.%s", name, endings[i]));
     }
-    cluster_clean_machines(c, number);
+    (void)cgroups_remove(cgroups_id(c->dir), number, 0);
     node_folder(c->dir, name, folder);
     return machines_remove_tree(folder, error);
 }
@@ -184,42 +182,7 @@ int cluster_add_machines(struct cluster *c, struct kvs_error *error)
     return err != 0 ? err : cluster_identify_machines(c, error);
 }
 
-/* Files in there go with their folder. */
-static int clean_cgroup(const char *path, const struct stat *info, int type, struct FTW *at)
-{
-    (void)info;
-    (void)at;
-    if (type == FTW_DP) {
-        (void)rmdir(path);
-    }
-    return 0;
-}
-
-void cluster_clean_machines(const struct cluster *c, unsigned number)
-{
-    char pattern[128];
-    glob_t found;
-
-    /* Version 2, and each hierarchy of version 1. */
-    (void)path_format(pattern, sizeof pattern, "/sys/fs/cgroup/{,*/}keelson[0-9]-%s-%08x",
-                      number == 0 ? "[1-9]" : textf("%u", number), node_cgroup_id(c->dir));
-    if (glob(pattern, GLOB_BRACE | GLOB_NOSORT, NULL, &found) == 0) {
-        for (size_t i = 0; i < found.gl_pathc; i++) {
-            (void)nftw(found.gl_pathv[i], clean_cgroup, 16, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
-        }
-        globfree(&found);
-    }
-}
-
 void node_folder(const char *dir, const char *name, char ret_folder[NODE_PATH_MAX])
 {
     (void)path_format(ret_folder, NODE_PATH_MAX, "%s/machines/%s", dir, name);
-}
-
-unsigned node_cgroup_id(const char *dir)
-{
-    struct stat info = {0};
-
-    (void)stat(dir, &info);
-    return (unsigned)checksum64(&info.st_ino, sizeof info.st_ino, info.st_dev);
 }

@@ -35,7 +35,8 @@ struct made {
 static const struct made made[] = {
     {"logs", {OF_PARTS(".log")}},
     {"run",
-     {OF_PARTS(".pid"), "lock", "notify", "dns-relay.conf", "hollow-nodes.token", "kubelet.sock"}},
+     {OF_PARTS(".pid"), "lock", "pause", "notify", "dns-relay.conf", "hollow-nodes.token",
+      "kubelet.sock"}},
     {"manifests",
      {"etcd.yaml", "kube-apiserver.yaml", "kube-controller-manager.yaml", "kube-scheduler.yaml"}},
     {"addons",
@@ -125,6 +126,31 @@ static bool made_matches(const char *name, const char *const *patterns)
         patterns++;
     }
     return *patterns != NULL;
+}
+
+static bool made_has(const struct made *m, const char *folder, const char *path)
+{
+    const char *name = strrchr(path, '/');
+
+    return name == NULL ? *folder == '\0' && made_matches(path, m->names)
+                        : text_is(text_of(view_between(path, name)), folder) &&
+                              made_matches(name + 1, m->names);
+}
+
+bool cluster_makes(const char *path)
+{
+    bool is_made = false;
+
+    for (size_t i = 0; i < ARRAY_LEN(made); i++) {
+        is_made = is_made || made_has(&made[i], made[i].folder, path);
+    }
+    for (size_t s = 0; s < ARRAY_LEN(stores); s++) {
+        for (const struct made *m = made_in_store; m < made_in_store + ARRAY_LEN(made_in_store);
+             m++) {
+            is_made = is_made || made_has(m, textf("%s%s", stores[s], m->folder), path);
+        }
+    }
+    return is_made;
 }
 
 static bool made_is_one(int at, const char *name, const char *const *patterns)

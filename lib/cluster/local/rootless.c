@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cluster/local/ports.h"
+#include "cluster/local/roster.h"
 #include "cluster/script/address_text.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
@@ -66,6 +67,12 @@ void rootless_run(const struct cluster *c)
     add(a, "--net=slirp4netns");
     add(a, "--disable-host-loopback");
     add(a, "--port-driver=builtin");
+    if (c->record >= 0) {
+        /* rootlesskit holds the record from here on, and so its state is swept when it has ended.
+         */
+        (void)fcntl(c->record, F_SETFD, 0);
+        add(a, "--state-dir=%s", roster_file(c->dir, ROSTER_ROOTLESS));
+    }
     add_api_port(a, c);
     add_ports(a, o->port + 1, CLUSTER_API_PORTS - 1);
     add_ports(a, o->store_port, cluster_store_ports(c));

@@ -8,6 +8,8 @@
  *   network 0 0                  fabric.h: its last number, and that of the pod range
  *   extra-config kubelet.v=2     any number of these
  *   port 0.0.0.0:8080:30080      likewise
+ *   pauses                       its supervisor knows pause.h
+ *   unfinished-copy              saved.h
  *   config {"tlsSANs":["a"]}     cluster_saved.config
  *   found                        followed by what was in the folder before the cluster
  */
@@ -60,10 +62,12 @@ static void read_line(struct cluster_saved *s, const char *line)
             s->machine_set |= 1U << (*numbers - '0');
         }
     } else if (sscanf(line, "network %u %u", &a, &b) == 2 && a < FABRIC_NUMBERS &&
-               b < FABRIC_NUMBERS) {
+               b < FABRIC_POD_NUMBERS) {
         fabric_name(&s->fabric, a, b);
         s->has_network_line = true;
     }
+    s->can_pause = s->can_pause || text_is(line, "pauses");
+    s->is_unfinished_copy = s->is_unfinished_copy || text_is(line, "unfinished-copy");
     list_add(&s->extra_config, value_of(line, "extra-config"));
     list_add(&s->ports, value_of(line, "port"));
 }
@@ -76,7 +80,7 @@ static void find_network(struct cluster *c)
     JSON_EACH(name, files_list(folder)) {
         const char *text = files_read(textf("%s/%s", folder, yyjson_mut_get_str(name))).data;
 
-        for (unsigned number = 0; text != NULL && number < FABRIC_NUMBERS; number++) {
+        for (unsigned number = 0; text != NULL && number < FABRIC_POD_NUMBERS; number++) {
             struct fabric f;
 
             fabric_name(&f, number, number);
@@ -87,16 +91,14 @@ static void find_network(struct cluster *c)
     }
 }
 
-void cluster_load(struct cluster *c)
+bool cluster_settings_parse(const char *text, struct cluster_saved *ret_saved)
 {
     struct cluster_saved s = {0};
-    const char *text = files_read(textf("%s/settings", c->dir)).data;
 
-    if (text == NULL ||
-        sscanf(text, "nodes %u port %u store-port %u", &s.store_nodes, &s.port, &s.store_port) !=
+    if (sscanf(text, "nodes %u port %u store-port %u", &s.store_nodes, &s.port, &s.store_port) !=
             3 ||
         s.store_nodes == 0 || s.store_nodes > CLUSTER_NODES_MAX) {
-        return; /* none, or a file of somebody else's */
+        return false;
     }
     while (*text != '\0' && strncmp(text, FOUND, strlen(FOUND)) != 0) {
         size_t len = strcspn(text, "\n");
@@ -107,14 +109,26 @@ void cluster_load(struct cluster *c)
     s.machines = (unsigned)__builtin_popcount(s.machine_set);
     if (*text != '\0') {
         (void)snprintf(s.found, sizeof s.found, "%s", text + strlen(FOUND));
-    } else {
-        cluster_find_older(c, s.found);
     }
-    c->saved = s;
-    if (!s.has_network_line) {
+    fabric_configure(&s.fabric, s.config);
+    *ret_saved = s;
+    return true;
+}
+
+void cluster_load(struct cluster *c)
+{
+    const char *text = text_of(files_read(textf("%s/settings", c->dir)));
+
+    if (!cluster_settings_parse(text, &c->saved)) {
+        c->saved = (struct cluster_saved){0}; /* none, or a file of somebody else's */
+        return;
+    }
+    if (strstr(text, "\n" FOUND) == NULL) {
+        cluster_find_older(c, c->saved.found);
+    }
+    if (!c->saved.has_network_line) {
         find_network(c);
     }
-    fabric_configure(&c->saved.fabric, s.config);
 }
 
 static void write_list(struct buf *to, const char *key, const struct flag_list *list)
@@ -124,11 +138,9 @@ static void write_list(struct buf *to, const char *key, const struct flag_list *
     }
 }
 
-/* Written atomically: this file is what marks the directory as a cluster's. */
-int cluster_save(const struct cluster *c, struct kvs_error *error)
+const char *cluster_settings_text(const struct cluster *c)
 {
     const struct cluster_saved *s = &c->saved;
-    const char *path = textf("%s/settings", c->dir);
     BUF(text);
 
     buf_printf(&text, "nodes %u port %u store-port %u\nname %s\nmachines %u%s\n", s->store_nodes,
@@ -151,6 +163,15 @@ int cluster_save(const struct cluster *c, struct kvs_error *error)
     if (yyjson_mut_obj_size(s->config) > 0) {
         buf_printf(&text, "config %s\n", json_text(s->config));
     }
+    buf_append_str(&text, s->can_pause ? "pauses\n" : "");
+    buf_append_str(&text, s->is_unfinished_copy ? "unfinished-copy\n" : "");
     buf_printf(&text, FOUND "%s", s->found);
-    return files_put(path, text_take(&text), 0600, error); /* registries have passwords */
+    return text_take(&text).data;
+}
+
+/* Written atomically: this file is what marks the directory as a cluster's. It is private, since
+ * registries have passwords. */
+int cluster_save(const struct cluster *c, struct kvs_error *error)
+{
+    return files_put(textf("%s/settings", c->dir), view_str(cluster_settings_text(c)), 0600, error);
 }

@@ -1,7 +1,5 @@
-/* Ports, store nodes and the node's name: as the command line says, else as the cluster was made,
- * else the usual ones, or, where somebody listens there already (Debian starts etcd when it is
- * installed), others. */
-#include <errno.h>
+/* The settings of a start: as the command line says, else as the cluster was made, else the usual
+ * ones. */
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -9,62 +7,11 @@
 #include "base/error.h"
 #include "base/path.h"
 #include "cluster/local/cluster.h"
-#include "cluster/local/ports.h"
+#include "cluster/local/port_choice.h"
 #include "cluster/script/capable.h"
 #include "kube/object/text/names.h"
 
-enum { STEP = 10000, LAST_PORT = 65000, HOLLOW = 3 };
-
-/* --- ports ------------------------------------------------------------------------------------ */
-
-/* 0, or why nobody can listen there. */
-static int port_check(unsigned port)
-{
-    return ports_try("127.0.0.1", port) != 0 ? 0 : errno;
-}
-
-/* The first of the usual port and those 10,000 apart from it that has `n` free ones; 0: none. */
-static unsigned port_find(unsigned usual, unsigned n)
-{
-    for (unsigned port = usual; port + n < LAST_PORT; port += STEP) {
-        unsigned n_free = 0;
-
-        while (n_free < n && port_check(port + n_free) == 0) {
-            n_free++;
-        }
-        if (n_free == n) {
-            return port;
-        }
-    }
-    return 0;
-}
-
-/* --- settings --------------------------------------------------------------------------------- */
-
-/* `n` ports in a row, each free. */
-static int settle_ports(unsigned first, unsigned n, const char *option, struct kvs_error *error)
-{
-    if (first + n - 1 > UINT16_MAX) {
-        return error_set(error, KVS_E_INVALID,
-                         "%s %u is too high: %u consecutive ports are needed, up to 65535", option,
-                         first, n);
-    }
-    for (unsigned port = first; port < first + n; port++) {
-        int reason = port_check(port);
-
-        if (reason == EADDRINUSE) {
-            return error_set(error, KVS_E_INVALID,
-                             "port %u is in use by another program; stop it, or choose other "
-                             "ports with %s (%u consecutive ports are needed)",
-                             port, option, n);
-        }
-        if (reason != 0) {
-            return error_set(error, KVS_E_INVALID, "port %u: %s; choose another one with %s", port,
-                             strerror(reason), option);
-        }
-    }
-    return 0;
-}
+enum { HOLLOW = 3 };
 
 static int settle_name(struct cluster *c, struct kvs_error *error)
 {
@@ -95,10 +42,15 @@ static void settle_machine_set(struct cluster_saved *s, unsigned wanted)
     }
 }
 
+unsigned cluster_usual_hollow(unsigned machines)
+{
+    return machines == 0 ? HOLLOW : 0;
+}
+
 /* Pods would stay behind on nodes that a later start leaves out. */
 static void settle_hollow(struct cluster_options *o, struct cluster_saved *s)
 {
-    unsigned usual = o->machines == 0 ? HOLLOW : 0;
+    unsigned usual = cluster_usual_hollow(o->machines);
 
     if (o->hollow == CLUSTER_NOT_GIVEN) {
         o->hollow = s->has_hollow ? s->hollow : usual;
@@ -154,6 +106,20 @@ static int settle_store_layout(const struct cluster *c, struct kvs_error *error)
                      n, n == 1 ? "store/" : "etcd-N/", n == 1 ? "etcd-1/" : "store/");
 }
 
+yyjson_mut_val *cluster_changed_config(const struct cluster *c)
+{
+    yyjson_mut_val *config = jsonf("{}");
+    yyjson_mut_val *addons = jsonf("{}");
+
+    /* Inside rootlesskit, the options have all that the command outside has settled. */
+    json_merge(config, c->is_rootless ? NULL : c->saved.config);
+    json_merge(addons, json_find(config, "addons"));
+    json_merge(addons, json_find(c->options.config, "addons"));
+    json_merge(config, c->options.config);
+    json_set(config, "addons", yyjson_mut_obj_size(addons) > 0 ? addons : NULL);
+    return config;
+}
+
 /* Addresses and names of services are in the stored objects, so they cannot change. */
 static int settle_config(struct cluster *c, struct kvs_error *error)
 {
@@ -162,7 +128,6 @@ static int settle_config(struct cluster *c, struct kvs_error *error)
                                     {"serviceCIDR", old.service_cidr},
                                     {"clusterDomain", old.domain}};
     yyjson_mut_val *changes = c->options.config;
-    yyjson_mut_val *addons = jsonf("{}");
 
     for (size_t i = 0; cluster_exists(c) && i < ARRAY_LEN(fixed); i++) {
         const char *given = json_str(changes, fixed[i][0]);
@@ -173,11 +138,7 @@ static int settle_config(struct cluster *c, struct kvs_error *error)
                              fixed[i][1]);
         }
     }
-    c->saved.config = c->saved.config != NULL ? c->saved.config : jsonf("{}");
-    json_merge(addons, json_find(c->saved.config, "addons"));
-    json_merge(addons, json_find(changes, "addons"));
-    json_merge(c->saved.config, changes);
-    json_set(c->saved.config, "addons", yyjson_mut_obj_size(addons) > 0 ? addons : NULL);
+    c->saved.config = cluster_changed_config(c);
     return 0;
 }
 
@@ -185,7 +146,6 @@ int cluster_settle(struct cluster *c, struct kvs_error *error)
 {
     struct cluster_options *o = &c->options;
     const struct cluster_saved *s = &c->saved;
-    unsigned n_store;
     int err = settle_name(c, error);
 
     if (err == 0) {
@@ -209,23 +169,5 @@ int cluster_settle(struct cluster *c, struct kvs_error *error)
     o->store_nodes = o->store_nodes != 0   ? o->store_nodes
                      : s->store_nodes != 0 ? s->store_nodes
                                            : 1;
-    n_store = cluster_store_ports(c);
-    o->port = o->port != 0   ? o->port
-              : s->port != 0 ? s->port
-                             : port_find(components[COMPONENT_APISERVER].port, CLUSTER_API_PORTS);
-    o->store_port = o->store_port != 0   ? o->store_port
-                    : s->store_port != 0 ? s->store_port
-                                         : port_find(components[COMPONENT_STORE].port, n_store);
-    if (o->port == 0 || o->store_port == 0) {
-        return error_set(error, KVS_E_INVALID,
-                         "no free ports found; choose some with --port and --store-port");
-    }
-    if (o->port < o->store_port + n_store && o->store_port < o->port + CLUSTER_API_PORTS) {
-        return error_set(
-            error, KVS_E_INVALID,
-            "--port %u and --store-port %u overlap: they need %u and %u consecutive ports", o->port,
-            o->store_port, CLUSTER_API_PORTS, n_store);
-    }
-    err = settle_ports(o->port, CLUSTER_API_PORTS, "--port", error);
-    return err != 0 ? err : settle_ports(o->store_port, n_store, "--store-port", error);
+    return port_choice_settle(c, error);
 }

@@ -9,6 +9,7 @@
 #include "base/buf.h"
 #include "base/error.h"
 #include "base/file.h"
+#include "cluster/local/caller.h"
 #include "cluster/local/encryption.h"
 #include "cluster/script/files.h"
 
@@ -86,7 +87,15 @@ int variables_restore(const struct cluster *c, struct kvs_error *error)
                              name_of(*at));
         }
     }
-    return cluster_exists(c) ? variables_read(textf("%s/program-variables", c->dir), error) : 0;
+    if (cluster_exists(c) && variables_read(textf("%s/program-variables", c->dir), error) != 0) {
+        return error->code;
+    }
+    JSON_EACH(item, variables_names()) {
+        const char *name = json_str(item, "");
+
+        (void)setenv(name, textf("%s", caller_anchor(name, getenv(name))), 1);
+    }
+    return 0;
 }
 
 bool variables_name_own_key(const char *dir)

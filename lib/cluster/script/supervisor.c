@@ -135,6 +135,8 @@ static void part_become(const struct running *r, const struct part *p, int log, 
     /* Nobody outlives the supervisor. The first process of a namespace only gets signals that it
      * has a handler for, or blocks: SIGTERM stays blocked until it reads it. */
     (void)prctl(PR_SET_PDEATHSIG, p->apart ? SIGKILL : SIGTERM);
+    (void)signal(SIGHUP, SIG_DFL);
+    (void)signal(SIGPIPE, SIG_DFL);
     if (!p->apart) {
         (void)sigemptyset(&none);
         (void)sigprocmask(SIG_SETMASK, &none, NULL);
@@ -263,7 +265,7 @@ static void part_ended(struct running *r, struct part *p, int status)
 
 static bool part_may_start(const struct running *r, const struct part *p)
 {
-    return !p->off && p->state == PART_WAITING && p->pid == 0 &&
+    return !p->off && !r->s->is_paused && p->state == PART_WAITING && p->pid == 0 &&
            (p->after < 0 || r->s->parts[p->after].state == PART_READY);
 }
 
@@ -360,7 +362,7 @@ static void running_stop_unwanted(struct running *r)
     for (size_t i = 0; i < r->s->n_parts; i++) {
         struct part *p = &r->s->parts[i];
 
-        if (p->off && p->pid != 0 && !p->is_told_to_stop) {
+        if ((p->off || r->s->is_paused) && p->pid != 0 && !p->is_told_to_stop) {
             p->is_told_to_stop = true;
             (void)kill(p->pid, SIGTERM);
         }
@@ -454,10 +456,11 @@ static void running_stop(struct running *r)
 
 static int running_open_socket(struct running *r)
 {
+    const char *folder = r->s->socket_dir != NULL ? r->s->socket_dir : r->s->state_dir;
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     int on = 1;
 
-    if (!path_format(r->socket_path, sizeof r->socket_path, "%s/notify", r->s->state_dir) ||
+    if (!path_format(r->socket_path, sizeof r->socket_path, "%s/notify", folder) ||
         !path_format(address.sun_path, sizeof address.sun_path, "%s", r->socket_path)) {
         return running_fail(r, KVS_E_INVALID, r->socket_path, "path too long for a socket");
     }
@@ -501,11 +504,13 @@ int supervisor_run(struct supervisor *s, struct kvs_error *error)
     }
     running_stop_unwanted(&r);
     while (err == 0 && !r.stopping) {
+        bool was_paused = s->is_paused;
         int wait_ms = running_start(&r);
 
         if (s->tick != NULL) {
             s->tick(s->ctx);
             wait_ms = wait_ms < 0 || wait_ms > TICK_MS ? TICK_MS : wait_ms;
+            wait_ms = was_paused && !s->is_paused ? 0 : wait_ms;
         }
         if (!r.stopping) {
             running_wait(&r, wait_ms);

@@ -49,8 +49,11 @@ struct part {
 struct supervisor {
     struct part *parts; /* in order of starting */
     size_t n_parts;
-    const char *log_dir;   /* NAME.log each */
-    const char *state_dir; /* NAME.pid each, while it runs; the socket for READY=1 */
+    const char *log_dir;    /* NAME.log each */
+    const char *state_dir;  /* NAME.pid each, while it runs; the socket for READY=1 */
+    const char *socket_dir; /* a shorter path to `state_dir`; may be NULL */
+    bool
+        is_paused; /* all parts count as `off`; `reload` may change this, and `tick` may clear it */
     /* Parts outlive a killed supervisor, and the next one takes them over. They are started again
      * for ever, at most once a second. `tick` must reset the scratch memory. */
     bool is_lasting;

@@ -4,11 +4,11 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/checksum.h"
+#include "base/file.h"
 #include "cluster/installed/machine/labels.h"
 #include "cluster/plan/paths.h"
 #include "cluster/plan/plan.h"
@@ -129,22 +129,6 @@ static bool hash_file(const char *path, uint64_t *hash)
     return ok;
 }
 
-static bool copy_file(const char *from, const char *to, const struct stat *info)
-{
-    int in = open(from, O_RDONLY | O_CLOEXEC);
-    int out = open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, info->st_mode & 0755);
-    ssize_t sent = in >= 0 && out >= 0 ? 1 : -1;
-    bool ok;
-
-    while (sent > 0) {
-        sent = sendfile(out, in, NULL, 1 << 30);
-    }
-    ok = (sent == 0 && fsync(out) == 0) || fail("cannot copy %s: %s", from, strerror(errno));
-    (void)close(in);
-    (void)close(out);
-    return ok;
-}
-
 /* A hard link would let the owner of the source change what root runs. It also has the source's
  * SELinux label. */
 static bool stage_file(const char *from, const char *to)
@@ -161,7 +145,8 @@ static bool stage_file(const char *from, const char *to)
         linkat(AT_FDCWD, from, AT_FDCWD, to, AT_SYMLINK_FOLLOW) == 0) {
         return true;
     }
-    return copy_file(from, to, &info);
+    errno = file_copy(from, to, info.st_mode & 0755, true);
+    return errno == 0 || fail("cannot copy %s: %s", from, strerror(errno));
 }
 
 const char *programs_id(const char *prefix)

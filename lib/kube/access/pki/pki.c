@@ -35,8 +35,12 @@ int pki_write_file(
     const char *file, mode_t mode, const struct buf *text, bool once, struct kvs_error *error)
 {
     /* Several programs may start at once and share a directory. */
-    const struct file_options options = {
-        .mode = mode, .exact_mode = true, .sync = true, .create_only = once, .concurrent = true};
+    const struct file_options options = {.mode = mode,
+                                         .exact_mode = true,
+                                         .sync = true,
+                                         .may_overwrite = true,
+                                         .create_only = once,
+                                         .concurrent = true};
     int reason;
 
     if (text->failed) {
