@@ -39,7 +39,6 @@ struct run {
     pid_t group; /* the owner's; 0: the keeper has stayed in it */
     sigset_t awaited;
     sigset_t callers_mask;
-    bool is_abandoned;
     bool has_command;
 };
 
@@ -63,7 +62,7 @@ static bool has_ended(pid_t child, int *ret_wait_status)
 
 /* Returns the child's exit status. The command gets the signals that have not reached it from the
  * terminal; a start is given up at the first. */
-static int keeper_await(struct run *r, pid_t child)
+static int keeper_await(const struct run *r, pid_t child)
 {
     siginfo_t info;
     int status;
@@ -72,10 +71,9 @@ static int keeper_await(struct run *r, pid_t child)
         if (sigwaitinfo(&r->awaited, &info) < 0 || info.si_signo == SIGCHLD) {
             continue;
         }
-        r->is_abandoned = info.si_signo == SIGNAL_OF_OWNERS_END;
-        if (r->is_abandoned || !r->has_command) {
+        if (info.si_signo == SIGNAL_OF_OWNERS_END || !r->has_command) {
             (void)kill(child, SIGTERM);
-            return STATUS_SIGNAL + (r->is_abandoned ? SIGKILL : info.si_signo);
+            return STATUS_SIGNAL + info.si_signo;
         }
         /* A signal to all processes of this name must not arrive twice. */
         if (info.si_code == SI_QUEUE && info.si_pid == r->owner && info.si_value.sival_int == 0) {
@@ -98,7 +96,7 @@ static void become_command(const struct run *r)
     _exit(reason == ENOENT ? STATUS_NOT_FOUND : STATUS_CANNOT_RUN);
 }
 
-static int keeper_step(struct run *r)
+static int keeper_step(const struct run *r)
 {
     pid_t keeper = getpid();
     pid_t child = fork();
@@ -123,12 +121,11 @@ static int keeper_step(struct run *r)
 /* `status` is that of the command or of the start, and the result that of `keelson run`. */
 static int finish(const struct run *r, int status)
 {
-    bool keeps_logs = !r->is_abandoned && status != 0;
-
     cluster_load(r->c);
     (void)ending_stop(r->c); /* the deletion tries again */
     run_end_descendants();
-    if (keeps_logs) {
+    /* If the whole group is killed, the keeper may hear of the command's end first. */
+    if (status != 0 && getppid() == r->owner) {
         run_keep_logs(r->c, given.logs);
     }
     return throwaway_delete(r->c) || status != 0 ? status : STATUS_OURS;
@@ -153,8 +150,7 @@ static int keeper_main(struct run *r)
     if (throwaway_adopt(r->c->dir, true) < 0) {
         return STATUS_OURS;
     }
-    r->is_abandoned = getppid() != r->owner;
-    status = r->is_abandoned ? STATUS_OURS : keeper_step(r);
+    status = getppid() != r->owner ? STATUS_OURS : keeper_step(r);
     if (status == 0) {
         r->has_command = true;
         status = keeper_step(r);
@@ -193,7 +189,7 @@ static void die_of_interrupt(void)
     (void)raise(SIGINT);
 }
 
-static int owner_await(struct run *r, pid_t keeper)
+static int owner_await(const struct run *r, pid_t keeper)
 {
     bool was_interrupted = false;
     siginfo_t info;
@@ -208,7 +204,6 @@ static int owner_await(struct run *r, pid_t keeper)
         }
     }
     if (WIFSIGNALED(status)) {
-        r->is_abandoned = true;
         return throwaway_adopt(r->c->dir, true) < 0 ? status_of(status)
                                                     : finish(r, status_of(status));
     }

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "cluster/installed/identity/access.h"
 #include "cluster/local/caller.h"
 #include "cluster/local/dns_relay.h"
 #include "cluster/local/encryption.h"
@@ -20,6 +21,8 @@
 #include "kube/object/schema/version.h"
 #include "start_launch.h"
 #include "start_options.h"
+
+enum { USABLE_WAIT_MS = 120000 };
 
 struct start {
     struct launch launch;
@@ -71,6 +74,42 @@ static void start_say(const struct start *s)
     (void)fflush(stdout);
 }
 
+/* What a pod needs that is not there yet; NULL if nothing. */
+static const char *start_lacks(const struct cluster *c, struct api *api)
+{
+    const struct plan_settings settings = cluster_plan_settings(c);
+    char name[CLUSTER_NAME_MAX];
+
+    for (unsigned i = 0; cluster_next_machine(c, &i);) {
+        cluster_machine(c, i, name);
+        if (!access_node_is_ready(api_get(api, textf("/api/v1/nodes/%s", name)).body)) {
+            return textf("the node %s to be Ready", name);
+        }
+    }
+    if (user_flags_get(settings.flags, COMPONENT_CONTROLLERS, "controllers") == NULL &&
+        getenv("KEELSON_CONTROLLER_MANAGER_CONTROLLERS") == NULL &&
+        !api_get(api, "/api/v1/namespaces/default/serviceaccounts/default").ok) {
+        return "the default service account";
+    }
+    return NULL;
+}
+
+/* The command of `keelson run` expects to create pods at once. */
+static bool start_await_pods(struct cluster *c)
+{
+    struct deadline deadline = deadline_in(USABLE_WAIT_MS);
+    struct api *api = api_open(c->admin_config, NULL);
+    bool ok = api != NULL;
+
+    cluster_load(c); /* a rootless cluster has saved its settings itself */
+    for (const char *lack; ok && (lack = start_lacks(c, api)) != NULL;) {
+        ok = (cluster_pid(c) != 0 || fail("the cluster has stopped")) &&
+             (deadline_pause(&deadline) || fail("waited %d s for %s", USABLE_WAIT_MS / 1000, lack));
+    }
+    api_close(api);
+    return ok;
+}
+
 /* Standard output belongs to the command of a throwaway cluster. */
 static int start_announce(struct launch *l)
 {
@@ -79,6 +118,8 @@ static int start_announce(struct launch *l)
 
     if (!l->c->options.is_throwaway) {
         start_say(s);
+    } else if (!start_await_pods(l->c)) {
+        return 1;
     }
     if (l->c->options.machines > 0) {
         resolvers_warn();

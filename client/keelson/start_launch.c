@@ -30,6 +30,7 @@ struct start {
     bool is_ready;
     bool has_failed;
     int lock;
+    int pause;      /* held until it is ready */
     int tell;       /* a pipe to who waits; -1: the screen is ours, or nobody waits any more */
     int complaints; /* of rootlesskit; -1: it is not used */
 };
@@ -59,6 +60,7 @@ static void start_ready(void *ctx)
         return;
     }
     s->is_ready = true;
+    (void)close(s->pause);
     if (s->tell < 0) {
         (void)s->launch->announce(s->launch);
         return;
@@ -110,6 +112,7 @@ static int start_supervise(struct start *s)
     struct kvs_error error = {0};
     int err;
 
+    s->pause = pause_hold(c);
     s->lock = cluster_lock(c);
     if (s->lock < 0 || chdir(c->dir) != 0) {
         cluster_release(c);

@@ -29,7 +29,7 @@ class Keelson:
     def __init__(self, bindir):
         self.program = os.path.join(os.path.abspath(bindir), "keelson")
         self.folder = tempfile.mkdtemp(prefix="keelson-test-")
-        self.env = {k: v for k, v in os.environ.items() if k not in ("KUBECONFIG", "KEELSON_HOME")}
+        self.env = {k: v for k, v in os.environ.items() if k not in ("KUBECONFIG", "KEELSON_HOME", "XDG_STATE_HOME")}
         self.env["HOME"] = f"{self.folder}/home"
         os.mkdir(self.env["HOME"])
         self.started = []

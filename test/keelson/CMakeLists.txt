@@ -8,5 +8,6 @@ endif()
 # Skipped where there is no root or no container runtime.
 if(TARGET images AND NOT KVS_TSAN)
   kvs_suite(keelson.machines COMMAND machines --bin ${bin} OPTIONAL TIMEOUT 900 LOAD 2 COST 170)
-  set_property(TEST keelson.machines PROPERTY LABELS node)
+  kvs_suite(keelson.crowd COMMAND crowd --bin ${bin} --simulated 12 --containers 3 OPTIONAL TIMEOUT 900 LOAD 10 COST 60)
+  set_property(TEST keelson.machines keelson.crowd PROPERTY LABELS node)
 endif()

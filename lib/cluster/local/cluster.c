@@ -24,6 +24,7 @@
 #include "cluster/script/random.h"
 #include "cluster/script/scratch.h"
 #include "cluster/script/shell.h"
+#include "kube/access/pki/pki.h"
 #include "kube/access/pki/pki_store.h"
 
 /* --- finding ---------------------------------------------------------------------------------- */
@@ -396,6 +397,18 @@ static int cluster_open_network(struct cluster *c, struct kvs_error *error)
     return cluster_save(c, error);
 }
 
+/* The API server would make an RSA key, which every cloud's identity federation accepts, but which
+ * takes a third of a start's CPU time. Without containers, no pod has a token to federate. */
+static int cluster_make_token_key(const struct cluster *c, struct kvs_error *error)
+{
+    const char *key = textf("%s/sa.key", c->pki_dir);
+    const char *public_key = textf("%s/sa.pub", c->pki_dir);
+
+    return c->options.machines > 0 || files_exists(key) || files_exists(public_key)
+               ? 0
+               : kube_pki_ensure_ec_key(key, public_key, error);
+}
+
 int cluster_prepare(struct cluster *c, struct kvs_error *error)
 {
     const char *const dirs[] = {c->log_dir, c->run_dir, c->pki_dir, c->manifest_dir, c->addon_dir};
@@ -416,6 +429,9 @@ int cluster_prepare(struct cluster *c, struct kvs_error *error)
     }
     if (err == 0) {
         err = cluster_write_env(c, &pki, error);
+    }
+    if (err == 0) {
+        err = cluster_make_token_key(c, error);
     }
     if (err == 0 && c->options.machines > 0) {
         err = cluster_open_network(c, error);

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/error.h"
@@ -21,7 +22,7 @@
 #include "kube/object/json/lists.h"
 #include "kube/object/json/ring.h"
 
-enum { FILE_BYTES_MAX = 4 << 20, LOCK_WAIT_MS = 20000 };
+enum { FILE_BYTES_MAX = 4 << 20, LOCK_WAIT_MS = 60000, LOCK_LIFE_S = 5 };
 
 void kubeconfig_context(const struct cluster *c, char ret_name[CONTEXT_MAX])
 {
@@ -184,17 +185,20 @@ static int config_write(const char *file,
  * and is locked, so that one of a killed process can be told. */
 #define LOCK_TEXT "keelson\n"
 
-static void lock_break_if_stale(const char *path)
+/* False if it is too old to be worth waiting for, but cannot be told from one that is in use. */
+static bool lock_break_if_stale(const char *path)
 {
     char text[sizeof LOCK_TEXT] = "";
     int fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
     struct stat info;
+    bool is_ours = fd >= 0 && read(fd, text, sizeof text - 1) > 0 && text_is(text, LOCK_TEXT);
 
-    if (fd >= 0 && read(fd, text, sizeof text - 1) > 0 && text_is(text, LOCK_TEXT) &&
-        flock(fd, LOCK_EX | LOCK_NB) == 0 && fstat(fd, &info) == 0 && info.st_nlink > 0) {
+    if (is_ours && flock(fd, LOCK_EX | LOCK_NB) == 0 && fstat(fd, &info) == 0 &&
+        info.st_nlink > 0) {
         (void)unlink(path);
     }
     (void)close(fd);
+    return is_ours || lstat(path, &info) != 0 || time(NULL) - info.st_mtime < LOCK_LIFE_S;
 }
 
 struct lock {
@@ -211,8 +215,7 @@ static int lock_take(struct lock *l, const char *file, unsigned wait_ms, struct 
         if (errno != EEXIST) {
             return error_errno(error, l->path);
         }
-        lock_break_if_stale(l->path);
-        if (!deadline_pause(&deadline)) {
+        if (!lock_break_if_stale(l->path) || !deadline_pause(&deadline)) {
             return error_set(
                 error, KVS_E_IO,
                 "%s: another program is changing the kubeconfig; if not, delete this file",

@@ -19,6 +19,18 @@ static int pause_open(const struct cluster *c, int flags)
     return open(path, O_RDWR | O_CLOEXEC | flags, 0600);
 }
 
+int pause_hold(const struct cluster *c)
+{
+    struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+    int fd = pause_open(c, O_CREAT);
+
+    if (fd >= 0 && fcntl(fd, F_SETLK, &lock) != 0) {
+        (void)close(fd);
+        return -1;
+    }
+    return fd;
+}
+
 bool pause_is_wanted(const struct cluster *c)
 {
     struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
@@ -65,7 +77,7 @@ static const char *unready_part(const struct cluster *c)
             return json_str(part, "");
         }
     }
-    return files_exists(c->kubeconfig) ? NULL : "the kubeconfig";
+    return pause_is_wanted(c) ? "the cluster" : NULL;
 }
 
 bool pause_await_ready(const struct cluster *c)
@@ -105,7 +117,6 @@ static bool await_stopped(const struct cluster *c)
 
 int pause_begin(const struct cluster *c)
 {
-    struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
     int fd;
 
     if (!c->saved.can_pause) {
@@ -115,8 +126,8 @@ int pause_begin(const struct cluster *c)
     if (!pause_await_ready(c)) {
         return -1;
     }
-    fd = pause_open(c, O_CREAT);
-    if (fd < 0 || fcntl(fd, F_SETLKW, &lock) != 0) {
+    fd = pause_hold(c);
+    if (fd < 0) {
         (void)fail("cannot lock %s/pause: %s", c->run_dir, strerror(errno));
     } else if (tell_supervisor(c) && await_stopped(c)) {
         return fd;

@@ -11,7 +11,10 @@ int pause_begin(const struct cluster *c);
 /* Returns when all parts are ready again. */
 bool pause_end(const struct cluster *c, int pause);
 
-/* For the supervisor. Uses no scratch memory. */
+/* For the supervisor, which holds the same lock until the cluster is ready for the first time.
+ * Closing the result releases it; -1: it cannot be had. */
+int pause_hold(const struct cluster *c);
+/* Whether another process holds the lock. Uses no scratch memory. */
 bool pause_is_wanted(const struct cluster *c);
 
 /* Waits until all parts of a running cluster are ready. */

@@ -462,7 +462,10 @@ int kube_pki_temporary(const struct kube_pki_subject *subject,
     return ok ? 0 : error_set(error, KVS_E_TLS, "cannot create a certificate");
 }
 
-int kube_pki_ensure_key(const char *private_file, const char *public_file, struct kvs_error *error)
+static int pki_ensure_pair(const char *private_file,
+                           const char *public_file,
+                           EVP_PKEY *(*make)(void),
+                           struct kvs_error *error)
 {
     EVP_PKEY *key;
     BIO *bio;
@@ -471,7 +474,7 @@ int kube_pki_ensure_key(const char *private_file, const char *public_file, struc
     if (pki_exists(private_file) && pki_exists(public_file)) {
         return 0;
     }
-    key = pki_ensure_private(private_file, pki_make_rsa, error);
+    key = pki_ensure_private(private_file, make, error);
     if (key == NULL) {
         return KVS_E_TLS;
     }
@@ -484,4 +487,16 @@ int kube_pki_ensure_key(const char *private_file, const char *public_file, struc
     BIO_free(bio);
     EVP_PKEY_free(key);
     return err;
+}
+
+int kube_pki_ensure_key(const char *private_file, const char *public_file, struct kvs_error *error)
+{
+    return pki_ensure_pair(private_file, public_file, pki_make_rsa, error);
+}
+
+int kube_pki_ensure_ec_key(const char *private_file,
+                           const char *public_file,
+                           struct kvs_error *error)
+{
+    return pki_ensure_pair(private_file, public_file, pki_make_ec, error);
 }

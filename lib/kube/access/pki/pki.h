@@ -57,6 +57,9 @@ KVS_MUST_USE int kube_pki_join(struct kvs_view a, struct kvs_view b, struct buf 
 /* An RSA key pair for signing tokens. Writes only the files that are missing. Errors likewise. */
 KVS_MUST_USE int
 kube_pki_ensure_key(const char *private_file, const char *public_file, struct kvs_error *error);
+/* The same with ECDSA P-256, which takes no time to make, but which not every verifier accepts. */
+KVS_MUST_USE int
+kube_pki_ensure_ec_key(const char *private_file, const char *public_file, struct kvs_error *error);
 
 /* A kubeconfig that carries the three files' contents inside, mode 0600; replaced if it is there.
  * Errors likewise. */

@@ -346,7 +346,7 @@ static int access_connect(const struct component_access_options *o,
 {
     return kubeconfig == NULL
                ? 0
-               : kube_https_open(o->loop, o->log, kubeconfig, o->agent, ret_https, error);
+               : kube_https_open_lazily(o->loop, o->log, kubeconfig, o->agent, ret_https, error);
 }
 
 int component_access_open(const struct component_access_options *options,

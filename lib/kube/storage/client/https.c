@@ -96,7 +96,7 @@ static void https_renew_token(struct loop_timer *t)
     arena_fini(&arena);
 }
 
-static int https_connect(struct kube_https *https, struct loop *l)
+static int https_connect(struct kube_https *https, struct loop *l, bool is_lazy)
 {
     struct rpc_client_options options = {.target = https->config.server,
                                          .tls = https->tls,
@@ -104,6 +104,7 @@ static int https_connect(struct kube_https *https, struct loop *l)
                                          .connect_timeout_ms = CONNECT_MS,
                                          .backoff_min_ms = BACKOFF_MIN_MS,
                                          .keepalive_interval_ms = KEEPALIVE_MS,
+                                         .lazy = is_lazy,
                                          .on_state = https_on_state,
                                          .ctx = https};
     int err = rpc_client_new(l, &options, &https->rpc);
@@ -244,12 +245,14 @@ static int https_follow_files(struct kube_https *https,
 
 /* --- open and close --------------------------------------------------------------------------- */
 
+enum https_use { HTTPS_USUAL, HTTPS_ANONYMOUS, HTTPS_RARE };
+
 static int https_init(struct kube_https *https,
                       struct loop *l,
                       const char *kubeconfig,
                       const char *server,
                       const char *agent,
-                      bool anonymous,
+                      enum https_use use,
                       struct kvs_error *error)
 {
     uint64_t stamp = stamp_of(kubeconfig);
@@ -260,10 +263,10 @@ static int https_init(struct kube_https *https,
     if (err != 0) {
         return err;
     }
-    if (anonymous) {
+    https->anonymous = use == HTTPS_ANONYMOUS;
+    if (https->anonymous) {
         https_forget_user(&https->config);
     }
-    https->anonymous = anonymous;
     https->pem_stamp = pem_stamp_of(&https->config.tls);
     if (https->config.server.tls) {
         err = tls_context_new_client(&https->config.tls, &https->tls, error);
@@ -272,7 +275,7 @@ static int https_init(struct kube_https *https,
         }
     }
     https->agent = kvs_strdup(agent);
-    err = https->agent == NULL ? KVS_E_NOMEM : https_connect(https, l);
+    err = https->agent == NULL ? KVS_E_NOMEM : https_connect(https, l, use == HTTPS_RARE);
     if (err == 0) {
         err = https_follow_files(https, kubeconfig, server, stamp);
     }
@@ -290,7 +293,7 @@ static int https_open(struct loop *l,
                       const char *kubeconfig,
                       const char *server,
                       const char *agent,
-                      bool anonymous,
+                      enum https_use use,
                       struct kube_https **ret_https,
                       struct kvs_error *error)
 {
@@ -302,7 +305,7 @@ static int https_open(struct loop *l,
         return KVS_E_NOMEM;
     }
     https->log = log;
-    err = https_init(https, l, kubeconfig, server, agent, anonymous, error);
+    err = https_init(https, l, kubeconfig, server, agent, use, error);
     if (err != 0) {
         kube_https_close(https);
         return err;
@@ -318,7 +321,17 @@ int kube_https_open(struct loop *l,
                     struct kube_https **ret_https,
                     struct kvs_error *error)
 {
-    return https_open(l, log, kubeconfig, NULL, agent, false, ret_https, error);
+    return https_open(l, log, kubeconfig, NULL, agent, HTTPS_USUAL, ret_https, error);
+}
+
+int kube_https_open_lazily(struct loop *l,
+                           struct log *log,
+                           const char *kubeconfig,
+                           const char *agent,
+                           struct kube_https **ret_https,
+                           struct kvs_error *error)
+{
+    return https_open(l, log, kubeconfig, NULL, agent, HTTPS_RARE, ret_https, error);
 }
 
 int kube_https_open_at(struct loop *l,
@@ -329,7 +342,7 @@ int kube_https_open_at(struct loop *l,
                        struct kube_https **ret_https,
                        struct kvs_error *error)
 {
-    return https_open(l, log, kubeconfig, server, agent, false, ret_https, error);
+    return https_open(l, log, kubeconfig, server, agent, HTTPS_USUAL, ret_https, error);
 }
 
 int kube_https_open_anonymous(struct loop *l,
@@ -340,7 +353,7 @@ int kube_https_open_anonymous(struct loop *l,
                               struct kube_https **ret_https,
                               struct kvs_error *error)
 {
-    return https_open(l, log, kubeconfig, server, agent, true, ret_https, error);
+    return https_open(l, log, kubeconfig, server, agent, HTTPS_ANONYMOUS, ret_https, error);
 }
 
 int kube_https_use_pair(struct kube_https *https, const char *file, struct kvs_error *error)

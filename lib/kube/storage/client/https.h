@@ -22,7 +22,15 @@ KVS_MUST_USE int kube_https_open(struct loop *l,
                                  struct kube_https **ret_https,
                                  struct kvs_error *error);
 
-/* The same with another server than the kubeconfig's, as in kubeconfig_read_for. */
+/* The same, but it connects only when the first request is made. */
+KVS_MUST_USE int kube_https_open_lazily(struct loop *l,
+                                        struct log *log,
+                                        const char *kubeconfig,
+                                        const char *agent,
+                                        struct kube_https **ret_https,
+                                        struct kvs_error *error);
+
+/* As kube_https_open, with another server than the kubeconfig's, as in kubeconfig_read_for. */
 KVS_MUST_USE int kube_https_open_at(struct loop *l,
                                     struct log *log,
                                     const char *kubeconfig,
