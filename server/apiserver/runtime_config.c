@@ -6,9 +6,11 @@
 #include "base/view.h"
 #include "flags/flags.h"
 #include "kube/object/schema/resource.h"
+#include "unserved_versions.h"
 
-/* The more specific key wins, whatever the order of the list. */
-enum rank { RANK_ALL, RANK_LEVEL, RANK_VERSION, RANK_RESOURCE, RANK_COUNT };
+/* The more specific key wins, whatever the order of the list. Keys of versions that this server
+ * lacks come last, when it is known what is served in their place. */
+enum rank { RANK_ALL, RANK_LEVEL, RANK_VERSION, RANK_RESOURCE, RANK_UNSERVED, RANK_COUNT };
 
 struct setting {
     char key[2 * KUBE_API_VERSION_MAX]; /* of the core group: "/v1", "/v1/pods" */
@@ -51,6 +53,8 @@ static int setting_read(struct kvs_view item, struct setting *s, struct kvs_erro
         s->rank = RANK_ALL;
     } else if (is(s, "api/ga") || is(s, "api/beta") || is(s, "api/alpha")) {
         s->rank = RANK_LEVEL;
+    } else if (s->on && unserved_version_is_known(s->key)) {
+        s->rank = RANK_UNSERVED;
     }
     return 0;
 }
@@ -75,6 +79,9 @@ static int setting_apply(const struct setting *s,
 {
     bool found = false;
 
+    if (s->rank == RANK_UNSERVED) {
+        return unserved_version_enable(s->key, gates, hidden, error);
+    }
     for (size_t i = 0; i < kube_resource_count(); i++) {
         const struct kube_resource *r = kube_resource_at(i);
 

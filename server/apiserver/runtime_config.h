@@ -8,7 +8,8 @@
 #include "kvstore/err.h"
 
 /* Sets `hidden`, which has kube_resource_count() items that are false, as `text` says. Warns on
- * standard error if all alpha or beta APIs are asked for. KVS_E_INVALID, in words in `error`. */
+ * standard error if alpha or beta APIs are asked for that can be done without. KVS_E_INVALID, in
+ * words in `error`. */
 KVS_MUST_USE int runtime_config_read(const char *text,
                                      const struct kube_gates *gates,
                                      bool *hidden,
