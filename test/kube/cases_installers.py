@@ -289,7 +289,7 @@ def case_installer_refusals(server):
     for flag, says in (
             ("--tls-min-version=1.3", "invalid --tls-min-version"), ("--tls-cipher-suites=AES", 'cipher suite "AES"'),
             ("--tls-sni-cert-key=a.crt", "invalid --tls-sni-cert-key"), ("--storage-backend=etcd2", "invalid --storage-backend"),
-            ("--runtime-config=resource.k8s.io/v1beta1", "this API is not supported"),
+            ("--runtime-config=coordination.k8s.io/v1beta1", "this API is not supported"),
             ("--runtime-config=metrics.k8s.io/v1", "this API is not supported"),
             ("--runtime-config=api/all=false", "namespaces"),
             ("--service-account-max-token-expiration=1m", "between 1 hour"), (f"--service-account-key-file={server.log}", "no key"),
