@@ -5,6 +5,7 @@
 
 #include "base/view.h"
 
+enum { KILLED = 128 + 9 };
 enum { RESTART_MS = 1000, TEXT_MAX = 1024 }; /* a real node takes a moment to notice an exit */
 
 /* One call of pod_step. */
@@ -31,6 +32,135 @@ static void answer(struct step *s, struct kubelet_answer a)
     s->busy = true;
 }
 
+static void warn(const struct step *s, int container, const char *reason, const char *message)
+{
+    if (s->host->event != NULL) {
+        s->host->event(s->host->ctx, &(struct kubelet_effect){.what = KUBELET_TELL,
+                                                              .container = container,
+                                                              .warning = true,
+                                                              .reason = reason,
+                                                              .message = message});
+    }
+}
+
+static int64_t later(int64_t a_ms, int64_t b_ms)
+{
+    return a_ms > b_ms ? a_ms : b_ms;
+}
+
+/* --- probes ----------------------------------------------------------------------------------- */
+
+static bool probe_fails(const struct step *s, size_t at, size_t kind)
+{
+    const struct pod_container *planned = &s->pod->containers[at];
+    const struct kubelet_probes *schedule = &planned->probes->schedule;
+    uint32_t failing_ms = planned->faults != NULL ? planned->faults->wanted.failing_ms[kind] : 0;
+
+    return schedule->each[kind].period_ms > 0 && failing_ms > 0 &&
+           (failing_ms == RUNTIME_FOREVER || s->now_ms < schedule->started_ms + failing_ms);
+}
+
+/* In the words of a kubelet whose probe finds a broken server, or a command that prints nothing. */
+static void probe_tell(const struct step *s, size_t at, enum kubelet_probe_kind kind)
+{
+    const struct pod_probes *probes = s->pod->containers[at].probes;
+    const char *reason;
+    BUF(output);
+    BUF(message);
+
+    if (probes->handlers[kind] == POD_HTTP) {
+        buf_append_str(&output, "HTTP probe failed with statuscode: 500");
+    } else if (probes->handlers[kind] == POD_TCP) {
+        const char *ip = s->host->address(s->host->ctx);
+
+        buf_printf(&output, "dial tcp %s:%u: connect: connection refused", ip != NULL ? ip : "",
+                   probes->ports[kind]);
+    } else if (probes->handlers[kind] == POD_GRPC) {
+        buf_append_str(&output, "service unhealthy (responded with \"NOT_SERVING\")");
+    }
+    reason = kubelet_probe_event(kind, KUBELET_PROBE_FAILED, buf_view(&output), &message);
+    buf_append_u8(&message, 0);
+    warn(s, (int)at, reason, (const char *)message.data);
+}
+
+static void probe_try(struct step *s, size_t at, struct kubelet_probe_try tried)
+{
+    const struct kubelet_container *c = &s->pod->worker->containers[at];
+    struct kubelet_probes *schedule = &s->pod->containers[at].probes->schedule;
+    struct kubelet_probe_result result = kubelet_probes_answer(
+        schedule, tried, probe_fails(s, at, tried.kind) ? KUBELET_PROBE_FAILED : KUBELET_PROBE_OK,
+        s->now_ms);
+    BUF(message);
+
+    if (result.tell) {
+        probe_tell(s, at, tried.kind);
+    }
+    if (result.kill) {
+        kubelet_probe_kill_message(tried.kind, view_str(c->name), c->role == KUBELET_SIDECAR,
+                                   c->restart != KUBELET_NO_RESTART, &message);
+        buf_append_u8(&message, 0);
+        kubelet_worker_kill(s->pod->worker, at, (const char *)message.data,
+                            schedule->each[tried.kind].grace_s, s->now_ms, s->host->effects);
+        s->busy = true;
+    }
+}
+
+/* Healthy pods need no timer, however many there are. */
+static bool probes_may_rest(const struct step *s, size_t at)
+{
+    const struct kubelet_probes *schedule = &s->pod->containers[at].probes->schedule;
+
+    for (size_t kind = KUBELET_READINESS; kind < KUBELET_PROBE_COUNT; kind++) {
+        if (probe_fails(s, at, kind) ||
+            (schedule->each[kind].in_a_row > 0 && !schedule->each[kind].last_ok)) {
+            return false;
+        }
+    }
+    return schedule->ready;
+}
+
+/* Passes over the tries that were left out. */
+static void probes_catch_up(struct kubelet_probes *schedule, int64_t now_ms)
+{
+    for (size_t kind = 0; kind < KUBELET_PROBE_COUNT; kind++) {
+        struct kubelet_probe *p = &schedule->each[kind];
+
+        if (p->period_ms > 0 && p->next_ms < now_ms) {
+            p->next_ms += (now_ms - p->next_ms + p->period_ms - 1) / p->period_ms * p->period_ms;
+            p->regular_ms = p->next_ms;
+        }
+    }
+}
+
+static void probe(struct step *s, size_t at)
+{
+    struct kubelet_worker *w = s->pod->worker;
+    const struct kubelet_container *c = &w->containers[at];
+    struct pod_probes *probes = s->pod->containers[at].probes;
+    struct kubelet_probes *schedule = &probes->schedule;
+    struct kubelet_probe_try tried;
+
+    if (!schedule->running) {
+        kubelet_probes_start(schedule, c->run.started_ms, s->now_ms);
+    } else if (probes->rests) {
+        probes_catch_up(schedule, s->now_ms);
+    }
+    if (w->deleting || w->over) {
+        kubelet_probes_end(schedule);
+    }
+    while (kubelet_probes_take(schedule, s->now_ms, &tried)) {
+        probe_try(s, at, tried);
+    }
+    if (c->started != schedule->started || c->ready != schedule->ready) {
+        kubelet_worker_set_ready(w, at, schedule->started, schedule->ready, s->now_ms);
+        s->busy = true;
+    }
+    probes->rests = probes_may_rest(s, at);
+    if (!probes->rests) {
+        (void)is_due(s, kubelet_probes_next_ms(schedule));
+    }
+}
+
 /* --- containers ------------------------------------------------------------------------------- */
 
 /* `finished_ms` 0: it runs. */
@@ -44,6 +174,9 @@ static void show(struct step *s, size_t at, int64_t finished_ms, int exit_code)
     } else {
         (void)snprintf(image, sizeof image, "%s%s", c->image,
                        runtime_default_tag(view_str(c->image)));
+    }
+    if (finished_ms != 0 && s->pod->containers[at].probes != NULL) {
+        kubelet_probes_stop(&s->pod->containers[at].probes->schedule);
     }
     kubelet_worker_see(
         s->pod->worker, at,
@@ -59,22 +192,87 @@ static void show(struct step *s, size_t at, int64_t finished_ms, int exit_code)
     s->busy = true;
 }
 
-/* It ends as planned, and passes its probes before that. */
+/* Answers the KUBELET_STOP that waits for this, if there is one. */
+static void finish(struct step *s, size_t at, int64_t finished_ms, int exit_code)
+{
+    bool is_awaited = s->pod->worker->containers[at].doing == KUBELET_STOP;
+
+    show(s, at, finished_ms, exit_code);
+    if (is_awaited) {
+        answer(s, (struct kubelet_answer){.what = KUBELET_STOP, .container = (int)at, .ok = true});
+    }
+}
+
+/* It ends as its annotations or its command say, or when it is stopped. */
 static void run(struct step *s, size_t at)
 {
     const struct kubelet_container *c = &s->pod->worker->containers[at];
     const struct pod_container *planned = &s->pod->containers[at];
-    int64_t end_ms = c->run.started_ms + planned->plan.runs_ms;
+    struct pod_faults *f = planned->faults;
+    int64_t since_ms = later(c->run.started_ms, f != NULL ? f->exit_since_ms : 0);
+    int64_t end_ms = later(c->run.started_ms + planned->plan.runs_ms, since_ms);
+    bool is_told =
+        f != NULL && f->wanted.exit.after_ms != RUNTIME_FOREVER && f->exits < f->wanted.exit.times;
+    bool is_stopping = f != NULL && c->doing == KUBELET_STOP;
 
-    if (planned->plan.runs_ms != RUNTIME_FOREVER && is_due(s, end_ms)) {
-        show(s, at, end_ms, planned->plan.exit_code);
-    } else if (c->probed && !c->ready) {
-        bool started = is_due(s, c->run.started_ms + planned->started_after_ms);
-        bool ready = is_due(s, c->run.started_ms + planned->ready_after_ms);
-
-        s->busy = s->busy || ready || started != c->started;
-        kubelet_worker_set_ready(s->pod->worker, at, started, ready, s->now_ms);
+    if (is_told && is_due(s, since_ms + f->wanted.exit.after_ms)) {
+        f->exits++;
+        finish(s, at, since_ms + f->wanted.exit.after_ms, f->wanted.exit.code);
+    } else if (!is_told && planned->plan.runs_ms != RUNTIME_FOREVER && is_due(s, end_ms)) {
+        finish(s, at, end_ms, planned->plan.exit_code);
+    } else if (is_stopping && f->term_ms + f->wanted.stop_delay_ms <= f->kill_ms &&
+               is_due(s, f->term_ms + f->wanted.stop_delay_ms)) {
+        finish(s, at, s->now_ms, 0);
+    } else if (is_stopping && is_due(s, f->kill_ms)) {
+        finish(s, at, s->now_ms, KILLED);
+    } else if (planned->probes != NULL) {
+        probe(s, at);
     }
+}
+
+/* A slow stop is left under way, for `run`. */
+static void stop(struct step *s, const struct kubelet_effect *e)
+{
+    struct pod_faults *f = s->pod->containers[e->container].faults;
+
+    if (f == NULL || f->wanted.stop_delay_ms == 0) {
+        finish(s, (size_t)e->container, s->now_ms, 0);
+        return;
+    }
+    f->term_ms = s->now_ms;
+    f->kill_ms = s->now_ms + e->grace_s * 1000;
+    s->busy = true;
+}
+
+static void hurry(const struct step *s, const struct kubelet_effect *e)
+{
+    struct pod_faults *f = s->pod->containers[e->container].faults;
+
+    if (f != NULL && s->now_ms + e->grace_s * 1000 < f->kill_ms) {
+        f->kill_ms = s->now_ms + e->grace_s * 1000;
+    }
+}
+
+/* What pod_init and pod_update have left to do, since they have neither a host nor a clock. */
+static void take_faults(const struct step *s)
+{
+    struct pod *p = s->pod;
+
+    for (size_t i = 0; i < p->n_containers; i++) {
+        struct pod_faults *f = p->containers[i].faults;
+
+        if (f != NULL && f->exit_since_ms == KUBELET_NEVER) {
+            f->exit_since_ms = s->now_ms;
+        }
+    }
+    for (size_t at = 0; at < p->complaints.len;) {
+        const char *message = (const char *)p->complaints.data + at;
+
+        warn(s, KUBELET_WHOLE_POD, "InvalidSimulation", message);
+        at += strlen(message) + 1;
+    }
+    buf_fini(&p->complaints);
+    buf_init(&p->complaints);
 }
 
 /* In containerd's words. Names without a registry are Docker's, those without a slash its own. */
@@ -118,8 +316,8 @@ static void carry_out(struct step *s, const struct kubelet_effect *e)
         a.reason = "CreateContainerConfigError";
     } else if (e->what == KUBELET_POST_START) {
         a.id = e->id;
-    } else if (e->what == KUBELET_STOP) {
-        show(s, (size_t)e->container, s->now_ms, 0);
+    } else if (e->what == KUBELET_HURRY) {
+        hurry(s, e);
     }
     answer(s, a);
     if (e->what == KUBELET_START) {
@@ -141,6 +339,8 @@ static void carry_out_all(struct step *s)
             }
         } else if (e.container == KUBELET_WHOLE_POD || e.what == KUBELET_LOOK_IMAGE) {
             s->busy = true;
+        } else if (e.what == KUBELET_STOP) {
+            stop(s, &e);
         } else {
             carry_out(s, &e);
         }
@@ -153,9 +353,9 @@ static void finish_sandbox(struct step *s)
     const struct kubelet_worker *w = s->pod->worker;
     struct kubelet_answer a = {.what = w->doing, .container = KUBELET_WHOLE_POD, .ok = true};
     bool ends = w->over || w->deleting;
+    int64_t due_ms = s->pod->sandbox_due_ms + s->pod->start_delay_ms;
 
-    if (!ends &&
-        (w->doing == KUBELET_PREPARE ? s->pod->blocked : !is_due(s, s->pod->sandbox_due_ms))) {
+    if (!ends && (w->doing == KUBELET_PREPARE ? s->pod->blocked : !is_due(s, due_ms))) {
         return;
     }
     if (w->doing == KUBELET_RUN_SANDBOX && !ends && !w->host_network) {
@@ -184,6 +384,7 @@ int64_t pod_step(struct pod *p, const struct pod_host *host, int64_t now_ms)
     struct step s = {.pod = p, .host = host, .now_ms = now_ms};
     struct kubelet_worker *w = p->worker;
 
+    take_faults(&s);
     do {
         s.busy = false;
         s.next_ms = kubelet_worker_step(w, now_ms, host->effects);

@@ -9,7 +9,7 @@
 #include "kube/object/meta/object_meta.h"
 #include "pod.h"
 
-enum { WORDS_MAX = 32, DELAY_MAX_S = 86400 };
+enum { WORDS_MAX = 32 };
 
 /* --- containers ------------------------------------------------------------------------------- */
 
@@ -26,13 +26,6 @@ static size_t read_words(yyjson_mut_val *list, struct kvs_view *words, size_t n)
     return n;
 }
 
-static uint32_t read_delay_ms(yyjson_mut_val *container, const char *probe)
-{
-    int64_t delay_s = kube_json_get_int(kube_json_get(container, probe), "initialDelaySeconds", 0);
-
-    return delay_s > 0 && delay_s < DELAY_MAX_S ? (uint32_t)delay_s * 1000 : 0;
-}
-
 static void read_container(struct pod_container *c, yyjson_mut_val *container, bool awaited)
 {
     const struct runtime_use use = {.interactive = kube_json_get_bool(container, "stdin"),
@@ -42,9 +35,113 @@ static void read_container(struct pod_container *c, yyjson_mut_val *container, b
 
     n = read_words(kube_json_get(container, "args"), words, n);
     c->plan = runtime_plan(kube_json_get_str(container, "image"), words, n, use);
-    c->started_after_ms = read_delay_ms(container, "startupProbe");
-    c->ready_after_ms = c->started_after_ms + read_delay_ms(container, "readinessProbe");
 }
+
+/* --- probes and faults ------------------------------------------------------------------------ */
+
+static uint16_t read_probe_port(yyjson_mut_val *container, yyjson_mut_val *handler)
+{
+    struct kvs_view name = kube_json_get_str(handler, "port");
+
+    JSON_EACH(port, kube_json_get(container, "ports")) {
+        if (name.len > 0 && view_equal(kube_json_get_str(port, "name"), name)) {
+            return (uint16_t)kube_json_get_int(port, "containerPort", 0);
+        }
+    }
+    return (uint16_t)kube_json_get_int(handler, "port", 0);
+}
+
+/* NULL if it has none. */
+static struct pod_probes *read_probes(yyjson_mut_val *container)
+{
+    static const char *const names[KUBELET_PROBE_COUNT] = {[KUBELET_STARTUP] = "startupProbe",
+                                                           [KUBELET_READINESS] = "readinessProbe",
+                                                           [KUBELET_LIVENESS] = "livenessProbe"};
+    struct pod_probes *probes = NULL;
+
+    for (size_t i = 0; i < KUBELET_PROBE_COUNT; i++) {
+        yyjson_mut_val *probe = kube_json_get(container, names[i]);
+        yyjson_mut_val *tcp = kube_json_get(probe, "tcpSocket");
+
+        if (!yyjson_mut_is_obj(probe)) {
+            continue;
+        }
+        if (probes == NULL) {
+            probes = kvs_calloc(1, sizeof *probes);
+            kvs_assert(probes != NULL);
+            kubelet_probes_init(&probes->schedule, container);
+        }
+        probes->ports[i] = read_probe_port(container, tcp);
+        probes->handlers[i] = tcp != NULL                               ? POD_TCP
+                              : kube_json_get(probe, "httpGet") != NULL ? POD_HTTP
+                              : kube_json_get(probe, "grpc") != NULL    ? POD_GRPC
+                                                                        : POD_EXEC;
+    }
+    return probes;
+}
+
+/* Containers that ran before this process keep their reported results. */
+static void resume_probes(struct pod *p, yyjson_mut_val *object, int64_t now_ms)
+{
+    static const char *const lists[] = {"initContainerStatuses", "containerStatuses"};
+
+    for (size_t at = 0; at < p->n_containers; at++) {
+        const struct kubelet_container *c = &p->worker->containers[at];
+        const char *list = lists[c->role == KUBELET_MAIN];
+
+        if (p->containers[at].probes == NULL || c->state != KUBELET_RUNNING) {
+            continue;
+        }
+        JSON_EACH(status, kube_json_get(kube_json_get(object, "status"), list)) {
+            if (kube_json_is(status, "name", c->name)) {
+                kubelet_probes_resume(&p->containers[at].probes->schedule, status,
+                                      c->run.started_ms, now_ms, 0);
+            }
+        }
+    }
+}
+
+/* `is_first`: the annotations may be as old as the pod, and the cause of its restarts. */
+static void read_container_faults(struct pod *p, size_t at, yyjson_mut_val *object, bool is_first)
+{
+    const struct kubelet_container *c = &p->worker->containers[at];
+    struct faults wanted = faults_read(object, view_str(c->name), c->role == KUBELET_MAIN);
+    struct pod_faults *f = p->containers[at].faults;
+
+    if (f == NULL) {
+        f = kvs_calloc(1, sizeof *f);
+        kvs_assert(f != NULL);
+        f->wanted.exit = is_first ? wanted.exit : faults_read(NULL, view_str(""), false).exit;
+        f->exits = c->restarts + (c->ran && c->state != KUBELET_RUNNING);
+        p->containers[at].faults = f;
+    }
+    if (wanted.exit.after_ms != f->wanted.exit.after_ms ||
+        wanted.exit.code != f->wanted.exit.code || wanted.exit.times != f->wanted.exit.times) {
+        f->exit_since_ms = KUBELET_NEVER;
+        f->exits = 0;
+    }
+    f->wanted = wanted;
+}
+
+static void read_faults(struct pod *p, yyjson_mut_val *object, bool is_first)
+{
+    uint64_t checksum = faults_checksum(object);
+
+    if (checksum == 0 && p->faults_checksum == 0) {
+        return;
+    }
+    for (size_t at = 0; at < p->n_containers; at++) {
+        read_container_faults(p, at, object, is_first);
+    }
+    p->start_delay_ms = faults_start_delay_ms(object);
+    if (checksum != p->faults_checksum) {
+        p->faults_checksum = checksum;
+        buf_clear(&p->complaints);
+        faults_check(object, &p->complaints);
+    }
+}
+
+/* --- all containers --------------------------------------------------------------------------- */
 
 /* In the worker's order. Added containers get their place here. */
 static void read_containers(struct pod *p, yyjson_mut_val *object)
@@ -53,6 +150,7 @@ static void read_containers(struct pod *p, yyjson_mut_val *object)
     bool is_job =
         kube_json_is(yyjson_mut_arr_get_first(kube_meta_owner_references(object)), "kind", "Job");
     size_t n = p->worker->n_containers;
+    size_t n_known = p->n_containers;
     size_t at = 0;
 
     if (n > p->n_containers) {
@@ -71,6 +169,9 @@ static void read_containers(struct pod *p, yyjson_mut_val *object)
 
             read_container(&p->containers[at], container,
                            role == KUBELET_INIT || (role == KUBELET_MAIN && is_job));
+            if (at >= n_known) {
+                p->containers[at].probes = read_probes(container);
+            }
         }
     }
 }
@@ -134,6 +235,8 @@ int pod_init(struct pod *p, yyjson_mut_val *object, int64_t now_ms, uint32_t del
         return err;
     }
     read_containers(p, object);
+    resume_probes(p, object, now_ms);
+    read_faults(p, object, true);
     return 0;
 }
 
@@ -144,11 +247,17 @@ void pod_update(struct pod *p, yyjson_mut_val *object)
         kubelet_worker_show_resources(p->worker, NULL, object, object);
     }
     read_containers(p, object);
+    read_faults(p, object, false);
 }
 
 void pod_fini(struct pod *p)
 {
     kubelet_worker_free(p->worker);
+    for (size_t i = 0; i < p->n_containers; i++) {
+        kvs_free(p->containers[i].probes);
+        kvs_free(p->containers[i].faults);
+    }
+    buf_fini(&p->complaints);
     kvs_free(p->containers);
     kvs_free(p->ports);
 }

@@ -48,6 +48,10 @@ static const char *host_address(void *ctx)
     struct hollow_pod *hp = ctx;
     char *text = hp->node->hollow->address;
 
+    if (hp->pod.worker->host_network) {
+        node_host_ip(hp->node, text);
+        return text;
+    }
     if (hp->address == 0) {
         hp->address = node_take_address(hp->node);
     }

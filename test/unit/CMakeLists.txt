@@ -71,7 +71,7 @@ kvs_tests_need(server_selection DEPS server_shared kube_controllers)
 kvs_tests_need(server_cloud SRCS ${server}/cloud-controller-manager/config.c ${server}/cloud-controller-manager/selection.c
   DEPS server_config kube_cloud)
 kvs_tests_need(hollow_pod SRCS ${server}/hollow-nodes/pod.c ${server}/hollow-nodes/pod_read.c ${server}/hollow-nodes/runtime.c
-  DEPS kube_kubelet)
+  ${server}/hollow-nodes/faults.c DEPS kube_kubelet)
 kvs_tests_need(cluster_api DEPS cluster_installed WRAP loop_turn)
 kvs_tests_need(cluster_network DEPS cluster_installed)
 kvs_tests_need(agent_tunnel SRCS ${server}/agent/tunnel_nodes.c ${server}/agent/tunnel_wire.c INCLUDE ${server} DEPS cluster_script)

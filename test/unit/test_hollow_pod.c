@@ -515,6 +515,141 @@ static void reported_pods_are_taken_over(void **state)
     world_fini(&w);
 }
 
+/* --- faults ----------------------------------------------------------------------------------- */
+
+#define TOLD(name, value) "\"simulate.keelson.io/" name "\":\"" value "\""
+#define SERVER(more)      "{\"name\":\"a\",\"image\":\"nginx\"" more "}"
+#define PROBED(kind)      "\"containers\":[" SERVER(",\"" kind "Probe\":{\"exec\":{}}") "]"
+#define PLAIN             "\"containers\":[" SERVER("") "]"
+#define BEGINS            "Pulling(a) Pulled(a) Created(a) Started(a) "
+
+static const char *annotated(const char *annotations, const char *spec)
+{
+    static char json[2000];
+
+    (void)snprintf(json, sizeof json,
+                   "{\"metadata\":{\"name\":\"p\",\"namespace\":\"n\",\"uid\":\"u\","
+                   "\"annotations\":{%s}},\"spec\":{%s}}",
+                   annotations, spec);
+    return json;
+}
+
+static void annotations_cause_faults(void **state)
+{
+    static const struct {
+        const char *annotations;
+        const char *spec;
+        unsigned seconds;
+        const char *trace;
+    } cases[] = {
+        {TOLD("readiness-probe", "15s"), PROBED("readiness"), 100,
+         BEGINS "!Unhealthy(a) Running@0\n"
+                "!Unhealthy(a) Running@10\n"
+                "Running+@20\n"},
+        {TOLD("liveness-probe", "fail"), PROBED("liveness"), 35,
+         BEGINS "Running+@0\n"
+                "!Unhealthy(a) Running+@10\n"
+                "!Unhealthy(a) Running+@20\n"
+                "!Unhealthy(a) Killing(a) Running@30\n"
+                "Pulled(a) Created(a) Started(a) Running+@31\n"},
+        {TOLD("startup-probe", "fail"), "\"restartPolicy\":\"Never\"," PROBED("startup"), 100,
+         BEGINS "Running@0\n"
+                "!Unhealthy(a) Running@10\n"
+                "!Unhealthy(a) Running@20\n"
+                "!Unhealthy(a) Killing(a) Succeeded@30\n"},
+        {TOLD("exit-times", "2") "," TOLD("exit-after", "5s"), PLAIN, 1000,
+         BEGINS "Running+@0\n"
+                "Running@5\n"
+                "Pulled(a) Created(a) Started(a) Running+@6\n"
+                "Running@11\n"
+                "!BackOff(a) Running@12\n"
+                "Pulled(a) Created(a) Started(a) Running+@21\n"},
+        {TOLD("exit-code", "0"), "\"restartPolicy\":\"OnFailure\"," PLAIN, 100,
+         BEGINS "Running+@0\n"
+                "Succeeded@1\n"},
+        {TOLD("exit-code.a", "0") "," TOLD("exit-code", "1"), "\"restartPolicy\":\"Never\"," PLAIN,
+         100,
+         BEGINS "Running+@0\n"
+                "Succeeded@1\n"},
+        {TOLD("start-delay", "1m"), PLAIN, 100, "Pending@0\n" BEGINS "Running+@60\n"},
+        {TOLD("exit-code", "256") "," TOLD("exit-after", "-1s") "," TOLD(
+             "exit-code.b", "1") "," TOLD("liveness-probe",
+                                          "fail") "," TOLD("crash", "") "," TOLD("start-delay.a",
+                                                                                 "1s"),
+         PLAIN, 100,
+         "!InvalidSimulation() !InvalidSimulation() !InvalidSimulation() !InvalidSimulation() "
+         "!InvalidSimulation() !InvalidSimulation() Pulling(a) Pulled(a) Created(a) Started(a) "
+         "Running+@0\n"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct world w;
+
+        world_init_at(&w, annotated(cases[i].annotations, cases[i].spec), 0, START);
+        world_update(&w, annotated(cases[i].annotations, cases[i].spec));
+        world_run(&w, cases[i].seconds);
+        expect_trace(&w, cases[i].trace);
+        world_fini(&w);
+    }
+}
+
+static void faults_come_and_go(void **state)
+{
+    struct world w;
+
+    (void)state;
+    world_init(&w, PROBED("readiness"), 0);
+    world_run(&w, 1005);
+    buf_clear(&w.trace);
+    world_update(&w, annotated(TOLD("readiness-probe", "fail"), PROBED("readiness")));
+    world_run(&w, 30);
+    expect_trace(&w, "!Unhealthy(a) Running+@1010\n"
+                     "!Unhealthy(a) Running+@1020\n"
+                     "!Unhealthy(a) Running@1030\n");
+    world_update(
+        &w, annotated(TOLD("exit-after", "20s") "," TOLD("exit-times", "1"), PROBED("readiness")));
+    world_run(&w, 1000);
+    expect_trace(&w, "Running+@1040\n"
+                     "Running@1055\n"
+                     "Pulled(a) Created(a) Started(a) Running+@1056\n");
+    expect_status(&w, "/status/containerStatuses/0/lastState/terminated/exitCode", "1");
+    assert_true(pod_step(&w.pod, (struct pod_host[]){world_host(&w)}, w.now_ms) == KUBELET_NEVER);
+    world_fini(&w);
+}
+
+static void slow_containers_are_killed(void **state)
+{
+    static const struct {
+        int64_t grace_s; /* of a second deletion, after five seconds */
+        const char *trace;
+        const char *code;
+    } cases[] = {{30,
+                  "Killing(a) Running+@5\n"
+                  "Succeeded@25\n",
+                  "0"},
+                 {8,
+                  "Killing(a) Running+@5\n"
+                  "Failed@18\n",
+                  "137"}};
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct world w;
+
+        world_init_at(&w, annotated(TOLD("stop-delay", "20s"), PLAIN), 0, START);
+        world_run(&w, 5);
+        buf_clear(&w.trace);
+        kubelet_worker_delete(w.pod.worker, 30);
+        world_run(&w, 5);
+        kubelet_worker_delete(w.pod.worker, cases[i].grace_s);
+        world_run(&w, 100);
+        expect_trace(&w, cases[i].trace);
+        expect_status(&w, STATE "/terminated/exitCode", cases[i].code);
+        world_fini(&w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -532,6 +667,9 @@ int main(void)
         cmocka_unit_test(a_deleted_pod_stops),
         cmocka_unit_test(another_image_is_another_run),
         cmocka_unit_test(reported_pods_are_taken_over),
+        cmocka_unit_test(annotations_cause_faults),
+        cmocka_unit_test(faults_come_and_go),
+        cmocka_unit_test(slow_containers_are_killed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
