@@ -49,6 +49,8 @@ static void add_serving(struct flag_table *table, struct arguments *a)
          "directory of the CA and certificates; created on the first start"},
         {NULL, "write-kubeconfig", FLAG_STRING, &o->kubeconfig, "",
          "file to write the administrator's kubeconfig to"},
+        {NULL, "started-file", FLAG_STRING, &o->started_file, "",
+         "serve requests, but fail /healthz, /livez and /readyz while this file is missing"},
         {NULL, "tls-cert-file", FLAG_STRING, &o->tls_cert_file, "",
          "serving certificate; default: created in --cert-dir"},
         {NULL, "tls-private-key-file", FLAG_STRING, &o->tls_key_file, "", "key of --tls-cert-file"},

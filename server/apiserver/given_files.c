@@ -48,6 +48,7 @@ void given_files_settle(struct arguments *a)
         &o->history_dir,
         &o->download_dir,
         &o->kubeconfig,
+        &o->started_file,
     };
 
     named_files_drop_empty(paths, ARRAY_LEN(paths));

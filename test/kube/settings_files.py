@@ -13,7 +13,7 @@ from settings_components import components, run
 from settings_serving import openssl, pair
 
 NAMES_A_FILE = re.compile(r"(file|conf|configs?|dir|path|key|certificate|authority|manifests|static-pods)$")
-NO_FILES = {"runtime-config", "check-config"}
+NO_FILES = {"runtime-config", "check-config", "started-file"}
 DIRECTORY = re.compile(r"(dir|manifests|node-kubeconfigs)$")
 WRITTEN = {"audit-log-path", "write-kubeconfig", "control-token-file"}
 CREATED = {"cert-dir", "root-dir", "pod-log-dir", "volume-plugin-dir", "cni-conf-dir", "cni-bin-dir", "wireguard-key-dir",

@@ -465,6 +465,7 @@ int kube_api_open(const struct kube_api_options *options,
     api->log = options->log;
     api->audit = options->audit;
     api->flags = options->flags;
+    api->started_file = options->started_file;
     api->version = options->version;
     api->health_ports = options->health_ports;
     api->disabled_metrics = options->disabled_metrics;

@@ -126,10 +126,11 @@ struct kube_api_options {
     struct kube_token_options tokens;
     const struct tls_policy *tls_policy; /* outlives the server, as the next two; NULL: default */
     const char *const *flags;            /* as in struct kube_zpages */
-    const char *cors_origins;            /* regular expressions, with commas; NULL: none */
-    const char *hsts_directives;         /* with commas; NULL: none */
-    const char *disabled_metrics;        /* with commas; NULL: none */
-    const char *download_dir;            /* outlives the server; NULL: no downloads */
+    const char *started_file;     /* the start counts as done only while it exists; may be NULL */
+    const char *cors_origins;     /* regular expressions, with commas; NULL: none */
+    const char *hsts_directives;  /* with commas; NULL: none */
+    const char *disabled_metrics; /* with commas; NULL: none */
+    const char *download_dir;     /* outlives the server; NULL: no downloads */
     const struct kube_admission_config *admission; /* NULL: the default plugins */
     unsigned streams_max;                          /* of an HTTP/2 connection; 0: the default */
     unsigned watch_timeout_s; /* a watch without its own lasts this to twice this; 0: the default */

@@ -1,5 +1,6 @@
 /* What this server's health rests on; "etcd" is whatever store there is. */
 #include <string.h>
+#include <unistd.h>
 
 #include "base/attr.h"
 #include "base/view.h"
@@ -33,7 +34,8 @@ static bool health_started(const void *api)
 {
     const struct kube_api *a = api;
 
-    return a->is_started && !api_signer_is_missing(a);
+    return a->is_started && !api_signer_is_missing(a) &&
+           (a->started_file == NULL || access(a->started_file, F_OK) == 0);
 }
 
 static bool health_stays(const void *api)

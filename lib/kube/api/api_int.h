@@ -67,19 +67,20 @@ struct kube_api {
     struct api_peers *peers;           /* forward/peers.h; NULL: none is asked */
     struct api_plugins *plugins;       /* api_plugins.h; NULL: none */
     const char *const *flags;          /* as in struct kube_zpages */
-    const char *disabled_metrics;      /* with commas; NULL: none */
-    const char *download_dir;          /* api_downloads.h; NULL: none */
-    struct list downloads;             /* calls that wait to read from it */
-    bool reads_download;               /* a worker reads for one call */
-    unsigned watch_timeout_s;          /* 0: the default */
-    struct list asks;                  /* questions about users: struct http_fetch.node */
-    unsigned n_waiting;                /* calls that wait for such an answer, or for a worker */
-    uint64_t n_reviewers;              /* that there have been */
-    struct api_flow *flow;             /* api_flow.h; NULL: the limits hold instead */
-    struct api_shares *shares;         /* api_share.h */
-    struct api_limit limits[2];        /* of reads, of writes */
-    uint32_t request_timeout_ms;       /* 0: none */
-    bool retiring;                     /* serves, and tells balancers to look for another server */
+    const char *started_file;     /* the start counts as done only while it exists; may be NULL */
+    const char *disabled_metrics; /* with commas; NULL: none */
+    const char *download_dir;     /* api_downloads.h; NULL: none */
+    struct list downloads;        /* calls that wait to read from it */
+    bool reads_download;          /* a worker reads for one call */
+    unsigned watch_timeout_s;     /* 0: the default */
+    struct list asks;             /* questions about users: struct http_fetch.node */
+    unsigned n_waiting;           /* calls that wait for such an answer, or for a worker */
+    uint64_t n_reviewers;         /* that there have been */
+    struct api_flow *flow;        /* api_flow.h; NULL: the limits hold instead */
+    struct api_shares *shares;    /* api_share.h */
+    struct api_limit limits[2];   /* of reads, of writes */
+    uint32_t request_timeout_ms;  /* 0: none */
+    bool retiring;                /* serves, and tells balancers to look for another server */
     bool is_started;
     bool closing;
     bool drained; /* no connection is left, and perhaps calls that wait for the store */

@@ -408,6 +408,7 @@ static int apiserver_serve(struct apiserver *s)
         .tokens = given->tokens,
         .tls_policy = given->tls_policy,
         .flags = given->flags,
+        .started_file = given->started_file,
         .cors_origins = given->cors_origins,
         .hsts_directives = given->hsts_directives,
         .disabled_metrics = given->disabled_metrics,

@@ -52,6 +52,7 @@ struct kube_apiserver_options {
     struct kube_token_options tokens;
     const struct tls_policy *tls_policy;
     const char *const *flags; /* as in struct kube_zpages */
+    const char *started_file; /* the start counts as done only while it exists; may be NULL */
     const char *cors_origins;
     const char *hsts_directives;
     const char *disabled_metrics;
