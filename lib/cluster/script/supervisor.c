@@ -134,7 +134,7 @@ static void part_become(const struct running *r, const struct part *p, int log, 
 
     /* Nobody outlives the supervisor. The first process of a namespace only gets signals that it
      * has a handler for, or blocks: SIGTERM stays blocked until it reads it. */
-    (void)prctl(PR_SET_PDEATHSIG, p->apart ? SIGKILL : SIGTERM);
+    (void)prctl(PR_SET_PDEATHSIG, p->apart || r->s->is_single_use ? SIGKILL : SIGTERM);
     (void)signal(SIGHUP, SIG_DFL);
     (void)signal(SIGPIPE, SIG_DFL);
     if (!p->apart) {
@@ -150,8 +150,10 @@ static void part_become(const struct running *r, const struct part *p, int log, 
         (void)setsid();
         (void)prctl(PR_SET_PDEATHSIG, 0);
     }
-    (void)dup2(log, STDOUT_FILENO);
-    (void)dup2(log, STDERR_FILENO);
+    if (log >= 0) {
+        (void)dup2(log, STDOUT_FILENO);
+        (void)dup2(log, STDERR_FILENO);
+    }
     (void)execvp(p->args[0], p->args);
     (void)dprintf(STDERR_FILENO, "%s: %s\n", p->args[0], strerror(errno));
     _exit(127);
@@ -163,22 +165,30 @@ static pid_t part_fork(const struct part *p)
     return p->apart ? (pid_t)syscall(SYS_clone, APART | SIGCHLD, 0, 0, 0, 0) : fork();
 }
 
-static int part_start(struct running *r, struct part *p)
+static int part_open_log(struct running *r, const struct part *p, int *ret_log)
 {
     char path[PATH_LEN_MAX];
-    pid_t parent = getpid();
-    int log;
 
     if (!path_format(path, sizeof path, "%s/%s.log", r->s->log_dir, p->name)) {
         return running_fail(r, KVS_E_IO, path, strerror(errno));
     }
-    log = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+    *ret_log = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+    if (*ret_log < 0 && r->s->is_lasting) {
+        *ret_log = open("/dev/null", O_WRONLY | O_CLOEXEC); /* the disk may be full */
+    }
+    return *ret_log >= 0 ? 0 : running_fail(r, KVS_E_IO, path, strerror(errno));
+}
+
+static int part_start(struct running *r, struct part *p)
+{
+    pid_t parent = getpid();
+    int log = -1;
+
     if (r->s->is_lasting) {
         p->start_at_ms = deadline_now_ms() + LASTING_PAUSE_MS;
-        log = log >= 0 ? log : open("/dev/null", O_WRONLY | O_CLOEXEC); /* the disk may be full */
     }
-    if (log < 0) {
-        return running_fail(r, KVS_E_IO, path, strerror(errno));
+    if (r->s->log_dir != NULL && part_open_log(r, p, &log) != 0) {
+        return KVS_E_IO;
     }
     p->starts++;
     p->is_told_to_stop = false;
@@ -186,7 +196,9 @@ static int part_start(struct running *r, struct part *p)
     if (p->pid == 0) {
         part_become(r, p, log, parent);
     }
-    (void)close(log);
+    if (log >= 0) {
+        (void)close(log);
+    }
     if (p->pid < 0) {
         p->pid = 0;
         return running_fail(r, KVS_E_IO, "fork", strerror(errno));
@@ -221,15 +233,20 @@ static void part_log_end(const struct running *r, const struct part *p, char tex
     }
 }
 
+static const char *how_it_ended(int status)
+{
+    return WIFSIGNALED(status) ? textf(" by signal %d", WTERMSIG(status))
+                               : textf(" with status %d", WEXITSTATUS(status));
+}
+
 static void part_log_exit(const struct running *r, const struct part *p, int status)
 {
     int log = open(textf("%s/%s.log", r->s->log_dir, p->name), O_WRONLY | O_APPEND | O_CLOEXEC);
-    const char *how = WIFSIGNALED(status) ? textf(" by signal %d", WTERMSIG(status))
-                                          : textf(" with status %d", WEXITSTATUS(status));
 
     if (log >= 0) {
         (void)dprintf(log, "time=\"%s\" level=info msg=\"process %d has ended%s\"\n",
-                      text_time(time(NULL)), (int)p->pid, p->is_adopted ? "" : how);
+                      text_time(time(NULL)), (int)p->pid,
+                      p->is_adopted ? "" : how_it_ended(status));
         (void)close(log);
     }
 }
@@ -254,7 +271,11 @@ static void part_ended(struct running *r, struct part *p, int status)
     p->state = PART_WAITING;
     p->start_at_ms = deadline_now_ms() + (pause_ms < PAUSE_MAX_MS ? pause_ms : PAUSE_MAX_MS);
     part_write_pid(r, p);
-    if (!r->was_ready && !r->stopping && (gives_up || p->failures == FAILURES_AT_START)) {
+    if (r->s->is_single_use && !r->stopping) {
+        r->status =
+            running_fail(r, KVS_E_UNAVAILABLE, p->name, textf("ended%s", how_it_ended(status)));
+        r->stopping = true;
+    } else if (!r->was_ready && !r->stopping && (gives_up || p->failures == FAILURES_AT_START)) {
         part_log_end(r, p, text);
         r->status = running_fail(r, KVS_E_UNAVAILABLE, p->name, text);
         r->stopping = true;
@@ -438,7 +459,7 @@ static void running_stop(struct running *r)
         uint64_t until = deadline_now_ms() + STOP_MS;
 
         if (p->pid != 0) {
-            (void)kill(p->pid, SIGTERM);
+            (void)kill(p->pid, p->is_stateless ? SIGKILL : SIGTERM);
         }
         while (p->pid != 0) {
             uint64_t now = deadline_now_ms();

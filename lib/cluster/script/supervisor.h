@@ -37,6 +37,7 @@ struct part {
     bool apart; /* the first process of PID, mount, host name and IPC namespaces of its own; with
                    it, all that is in them ends */
     bool off;   /* not wanted at present: it is not started, and stopped if it runs */
+    bool is_stateless; /* it is stopped with SIGKILL */
     enum part_state state;
     pid_t pid; /* 0: not running */
     unsigned failures;
@@ -49,7 +50,7 @@ struct part {
 struct supervisor {
     struct part *parts; /* in order of starting */
     size_t n_parts;
-    const char *log_dir;    /* NAME.log each */
+    const char *log_dir;    /* NAME.log each; NULL: parts write to the output of this process */
     const char *state_dir;  /* NAME.pid each, while it runs; the socket for READY=1 */
     const char *socket_dir; /* a shorter path to `state_dir`; may be NULL */
     bool
@@ -57,6 +58,9 @@ struct supervisor {
     /* Parts outlive a killed supervisor, and the next one takes them over. They are started again
      * for ever, at most once a second. `tick` must reset the scratch memory. */
     bool is_lasting;
+    /* No part is started again: the end of one ends all, with an error. If the supervisor is
+     * killed, so are the parts. Required if there is no `log_dir`. */
+    bool is_single_use;
     /* Runs once, when every part is ready for the first time. Not if `is_lasting`. */
     void (*ready)(void *ctx);
     void (*tick)(void *ctx); /* at least every five seconds; may be NULL */
