@@ -207,6 +207,11 @@ int selection_make(struct selection *s,
     return n > 0 ? 0 : error_set(error, KVS_E_INVALID, "--controllers: no controllers selected");
 }
 
+const char *selection_name(size_t i)
+{
+    return i < N_ALL ? selection_all[i].name : NULL;
+}
+
 const char *selection_account(const char *name)
 {
     for (size_t i = 0; i < N_ALL; i++) {

@@ -20,6 +20,9 @@ KVS_MUST_USE int selection_make(struct selection *s,
                                 const struct controllers_config *config,
                                 struct kvs_error *error);
 
+/* The names for `names`, in turn; NULL after the last. */
+const char *selection_name(size_t i);
+
 /* The service account of the controller with this `name` (struct controller), in kube-system. Its
  * role is in the default policy. NULL: it has none, and is the program's own user. */
 const char *selection_account(const char *name);
