@@ -43,8 +43,8 @@ extern struct local_given local_given;
      "number of nodes that run containers, including the control plane node (default 1, or 0 "     \
      "if this machine cannot run containers)"},                                                    \
     {NULL, "hollow", FLAG_STRING, &local_given.hollow, "N",                                        \
-     "number of additional nodes that simulate pods (default 3 if no node runs containers, "       \
-     "else 0)"},                                                                                   \
+     "number of nodes that simulate pods (default 0; start adds 3 if no node runs "                \
+     "containers)"},                                                                               \
     {NULL, "name", FLAG_STRING, &local_given.options.name, "NAME",                                 \
      "name of the control plane node (default minikube)"},                                         \
     {NULL, "port", FLAG_STRING, &local_given.port, "PORT",                                         \

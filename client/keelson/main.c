@@ -15,6 +15,7 @@
 #include "cluster/installed/procedures/succession.h"
 #include "cluster/installed/services/grants.h"
 #include "cluster/installed/state/disks.h"
+#include "envtest_server.h"
 #include "host/cmd.h"
 #include "local-node/no_cgroups.h"
 #include "local-node/node.h"
@@ -95,6 +96,12 @@ int main(int argc, char **argv)
     }
     if (strcmp(first, "run-port") == 0) {
         return port_forward_main(argc - 2, argv + 2);
+    }
+    if (strcmp(first, "run-envtest") == 0) {
+        return envtest_server_main(argc - 1, argv + 1);
+    }
+    if (strcmp(first, "run-envtest-wait") == 0) {
+        return envtest_wait_main(argc - 1, argv + 1);
     }
     if (strcmp(first, "__complete") == 0) {
         return subcommand_complete(argc - 1, argv + 1);
