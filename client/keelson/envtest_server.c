@@ -19,8 +19,6 @@
 #include "cluster/script/random.h"
 #include "cluster/script/supervisor.h"
 #include "flags/flags.h"
-#include "kube/control/controllers/controllers.h"
-#include "kube/control/controllers/selection.h"
 
 enum {
     OWN_ARGS = 3,        /* the program, and the flags that the API server gets from us */
@@ -217,22 +215,6 @@ static struct part *add_component(struct server *s, const char *program)
     return p;
 }
 
-static bool makes_accounts(const struct server *s)
-{
-    struct selection *selection = scratch_alloc(sizeof *selection);
-
-    if (s->controllers == NULL ||
-        selection_make(selection, s->controllers, controllers_config_default(), NULL) != 0) {
-        return false;
-    }
-    for (const struct controller **c = selection->controllers; *c != NULL; c++) {
-        if (text_is((*c)->name, controller_service_account.name)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void add_parts(struct server *s)
 {
     const char *own_cert = textf("%s/apiserver.crt", given(s, "cert-dir", "default.keelson/pki"));
@@ -255,11 +237,11 @@ static void add_parts(struct server *s)
     if (s->nodes > 0) {
         add_arg(add_client(s, "hollow-nodes", NULL), textf("--nodes=%u", s->nodes));
     }
-    if (s->nodes > 0 || makes_accounts(s)) {
+    if (s->nodes > 0 || s->controllers != NULL) {
         p = add_client(s, "keelson", "run-envtest-wait");
         p->once = true;
         add_arg(p, textf("--hollow=%u", s->nodes));
-        add_arg(p, textf("--account=%s", makes_accounts(s) ? "true" : "false"));
+        add_arg(p, textf("--controllers=%s", s->controllers != NULL ? s->controllers : ""));
     }
 }
 

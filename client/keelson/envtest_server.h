@@ -8,10 +8,10 @@
  * written call this, so its flags must keep working. */
 int envtest_server_main(int argc, char **argv);
 
-/* keelson run-envtest-wait --kubeconfig=FILE [--hollow=N] [--account]
+/* keelson run-envtest-wait --kubeconfig=FILE [--controllers=LIST] [--hollow=N]
  *
- * Ends with status 0 when pods can be scheduled on the simulated nodes, and with --account, when
- * the namespace "default" has its service account. */
+ * Ends with status 0 when pods can be scheduled on the simulated nodes, and the namespace "default"
+ * has its service account if one of the controllers makes those. */
 int envtest_wait_main(int argc, char **argv);
 
 #endif

@@ -3,6 +3,8 @@
 #include "cluster/script/deadline.h"
 #include "envtest_server.h"
 #include "flags/flags.h"
+#include "kube/control/controllers/controllers.h"
+#include "kube/control/controllers/selection.h"
 
 enum { WAIT_MS = 60000 };
 
@@ -38,6 +40,21 @@ static bool nodes_take_pods(struct api *api, unsigned wanted)
     return n >= wanted;
 }
 
+static bool makes_accounts(const char *controllers)
+{
+    struct selection *selection = scratch_alloc(sizeof *selection);
+
+    if (selection_make(selection, controllers, controllers_config_default(), NULL) != 0) {
+        return false;
+    }
+    for (const struct controller **c = selection->controllers; *c != NULL; c++) {
+        if (text_is((*c)->name, controller_service_account.name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* NULL if nothing. */
 static const char *what_is_missing(struct api *api, unsigned nodes, bool needs_account)
 {
@@ -54,10 +71,11 @@ int envtest_wait_main(int argc, char **argv)
 {
     const char *kubeconfig = "";
     unsigned nodes = 0;
-    bool needs_account = false;
+    const char *controllers = "";
+    bool needs_account;
     const struct flag table[] = {{NULL, "kubeconfig", FLAG_STRING, &kubeconfig, "", ""},
                                  {NULL, "hollow", FLAG_UINT, &nodes, "", ""},
-                                 {NULL, "account", FLAG_BOOL, &needs_account, "", ""}};
+                                 {NULL, "controllers", FLAG_STRING, &controllers, "", ""}};
     const struct flags flags = {.table = table, .n = ARRAY_LEN(table)};
     struct deadline d = deadline_in(WAIT_MS);
     struct kvs_error error = {0};
@@ -67,6 +85,7 @@ int envtest_wait_main(int argc, char **argv)
         (void)fail("run-envtest-wait: %s", error.msg);
         return 2;
     }
+    needs_account = makes_accounts(controllers);
     api = api_open(kubeconfig, NULL);
     if (api == NULL) {
         return 1;
