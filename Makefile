@@ -225,6 +225,9 @@ damage: need-deps ## corrupt the store's files and backups, and check the result
 node: dev ## run all kubelet tests with real containers (root; slow)
 	@test/node/run --all --bin $(BUILD)/dev/bin
 
+crowd: build ## start 100 clusters without containers at once, and ten with; five times, then kill a third (root)
+	@$(WITH_PEERS) PATH="$$PATH:$(abspath $(UPSTREAM))" test/keelson/crowd --bin $(BUILD)/release/bin --rounds 5
+
 postgres: dev ## check that PostgreSQL in a StatefulSet keeps its rows through crashes and restarts (root)
 	@test/pods/postgres --bin $(BUILD)/dev/bin
 
@@ -289,7 +292,7 @@ need-deps-%:
 	@tools/deps --check $* >$(BUILD)/deps-$*.log || { cat $(BUILD)/deps-$*.log; tools/deps $*; }
 
 # `build` alone does not install what tests need.
-conformance shim-suites envtest kubectl-tests manifests etcd-tests vm ipvs wireguard mixed compare kubeadm sidebyside previews installs bench million imports: need-deps
+crowd conformance shim-suites envtest kubectl-tests manifests etcd-tests vm ipvs wireguard mixed compare kubeadm sidebyside previews installs bench million imports: need-deps
 
 ROUNDS ?= 3
 
@@ -302,6 +305,7 @@ bench: build ## benchmark the store against etcd 3.5, then the control plane and
 	@bench/run --etcd $(BUILD)/etcd-3.5/etcd --rounds $(ROUNDS) store $(BUILD)/bin
 	@bench/reads --rounds $(ROUNDS) $(BUILD)/bin/kvstored $(BUILD)/etcd-3.5/etcd
 	@bench/kube --rounds $(ROUNDS) --etcd $(BUILD)/etcd-3.5/etcd $(BENCH_REAL) $(BUILD)/bin
+	@bench/start $(BUILD)/bin
 	@bench/cores --rounds $(ROUNDS) $(BUILD)/bin
 	@bench/schedule --rounds $(ROUNDS) --etcd $(BUILD)/etcd-3.5/etcd $(BENCH_REAL) $(BUILD)/bin
 	@bench/controllers --rounds $(ROUNDS) --etcd $(BUILD)/etcd-3.5/etcd $(BENCH_REAL) $(BUILD)/bin

@@ -13,6 +13,8 @@ from harness.checks import equal, expect
 from harness.keelson import free_row
 from harness.kubectl import Kubectl, needs_kubectl
 
+POLICY = "{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: Metadata}]}"
+
 
 def process_of(folder, part):
     return pathlib.Path("/proc", pathlib.Path(folder, "run", f"{part}.pid").read_text().split()[0])
@@ -32,7 +34,7 @@ def case_a_hostile_caller(keelson):
     place = pathlib.Path(keelson.folder, "place")
     folder = f"{keelson.folder}/new/{'long ' * 25}/it's"
     place.mkdir()
-    pathlib.Path(keelson.folder, "policy.yaml").write_text("{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: Metadata}]}")
+    pathlib.Path(keelson.folder, "policy.yaml").write_text(POLICY)
     keelson.started.append(folder)
     variables = {"ETCD_NAME": "other", "ETCD_CONFIG_FILE": "/absent", "TMPDIR": str(place), "NOTIFY_SOCKET": "/absent", "TZ": "X-9"}
     with open(f"{keelson.folder}/lock", "w", encoding="ascii") as lock:
@@ -46,7 +48,8 @@ def case_a_hostile_caller(keelson):
     with open(f"{keelson.folder}/lock", encoding="ascii") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
     place.rmdir()
-    status = dict(line.split(":\t") for line in (process_of(folder, "kubelet") / "status").read_text().splitlines() if ":\t" in line)
+    lines = (process_of(folder, "kubelet") / "status").read_text().splitlines()
+    status = dict(line.split(":\t") for line in lines if ":\t" in line)
     equal((status["Umask"], int(status["SigIgn"], 16) & 0b111), ("0022", 0))
     equal(os.stat(f"{folder}/kubeconfig").st_mode & 0o777, 0o600)
     keelson.run("restart", "--dir", folder)
@@ -59,9 +62,9 @@ def case_relative_paths_in_flags(keelson):
     """They mean what they meant where they were given, also to a later start from elsewhere."""
     folder, place = f"{keelson.folder}/cluster", pathlib.Path(keelson.folder, "place")
     place.mkdir()
-    (place / "policy").write_text("{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: Metadata}]}")
-    keelson.start(folder, "--extra-config=apiserver.audit-policy-file=policy", "--extra-config=apiserver.runtime-config=api/all=true",
-                  cwd=place, KEELSON_APISERVER_AUDIT_LOG_PATH="audit.log")
+    (place / "policy").write_text(POLICY)
+    keelson.start(folder, "--extra-config=apiserver.audit-policy-file=policy",
+                  "--extra-config=apiserver.runtime-config=api/all=true", cwd=place, KEELSON_APISERVER_AUDIT_LOG_PATH="audit.log")
     keelson.run("stop", "--dir", folder)
     keelson.start(folder)
     Kubectl(f"{folder}/kubeconfig", f"--cache-dir={keelson.folder}/cache")("create", "namespace", "audited")

@@ -21,8 +21,8 @@ def case_help_of_each_command(keelson: Keelson) -> None:
         expect(said == keelson.run(command, "--help") and said.startswith(f"Usage: keelson {command}"), said)
         expect(max(map(len, said.splitlines())) <= 100, said)
         expect(flags_in(said) == keelson.run("__complete", command, "--").split(), said)
-    expect(flags_in(keelson.run("stop", "-h")) == ["--dir", "--help"], "stop")
-    expect(flags_in(keelson.run("logs", "-h")) == ["--dir", "--follow", "--lines", "--raw", "--help"], "logs")
+    expect(flags_in(keelson.run("stop", "-h")) == ["--dir", "--cluster", "--help"], "stop")
+    expect(flags_in(keelson.run("logs", "-h")) == ["--dir", "--follow", "--lines", "--raw", "--cluster", "--help"], "logs")
     expect("did you mean keelson service?" in keelson.run("help", "servcie", status=2), "a mistyped command")
     for words in (["node"], ["node", "delete"], ["service"], ["completion", "csh"]):
         expect(f"usage: keelson {words[0]} " in keelson.run(*words, status=2), words)

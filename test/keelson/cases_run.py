@@ -90,7 +90,8 @@ def case_run_deletes_no_directory_that_it_has_not_made(keelson):
 
 def case_run_passes_signals(keelson):
     """The cluster stays until the command has dealt with them."""
-    script = f"trap 'echo first' USR1; trap '{keelson.program} status >/dev/null && exit 42' TERM; echo; while :; do sleep 0.1; done"
+    script = f"""trap 'echo first' USR1; trap '{keelson.program} status >/dev/null && exit 42' TERM
+        echo; while :; do sleep 0.1; done"""
     with running(keelson, script, "--logs", keelson.folder) as (process, _):
         process.send_signal(signal.SIGUSR1)
         equal(process.stdout.readline(), "first\n")

@@ -49,7 +49,7 @@ def shared_flags(root, program, text):
 
 def flags(root):
     for folder, program in programs(root).items():
-        for path in sorted(glob.glob(f"{folder}/**/*.c", root_dir=root, recursive=True)):
+        for path in sorted(glob.glob(f"{folder}/**/*.[ch]", root_dir=root, recursive=True)):
             text = read(root, path)
             command = re.fullmatch(r"client/kvctl/cmd_(\w+)\.c", path)
             owner = f"kvctl {command[1].replace('_', '-')}" if command else SUBCOMMANDS.get(path, program)

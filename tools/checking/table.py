@@ -55,6 +55,7 @@ NIGHTLY = (
     Check("imports", "imports", 5, "test/migrate"),
     Check("node", "node", 5, "test/node"),
     Check("node-kills", "node-kills", 15, "test/node"),
+    Check("crowd", "crowd", 8, "test/keelson"),
     Check("postgres", "postgres", 3, "test/pods"),
     Check("console-test", "console-test", 10, "test/console"),
     Check("vm", "vm", 120, "test/node"),

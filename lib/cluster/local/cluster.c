@@ -67,7 +67,7 @@ static bool cluster_find_dir(struct cluster *c)
                     "with --dir",
                     CLUSTER_DIR_MAX);
     }
-    (void)snprintf(c->dir, sizeof c->dir, "%s", dir);
+    (void)path_format(c->dir, sizeof c->dir, "%s", dir);
     cluster_trim_dir(c->dir);
     return true;
 }

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "base/checksum.h"
-#include "base/file.h"
+#include "base/path.h"
 #include "cluster/local/cgroups.h"
 #include "cluster/local/kubeconfig.h"
 #include "cluster/script/deadline.h"
@@ -55,12 +55,12 @@ static const char *state_folder(void)
         return found;
     }
     if (state != NULL && *state == '/') {
-        (void)snprintf(found, sizeof found, "%s/keelson", state);
+        (void)path_format(found, sizeof found, "%s/keelson", state);
     } else if ((home != NULL && *home == '/' && access(home, W_OK) == 0) ||
                records_folder() == NULL) {
-        (void)snprintf(found, sizeof found, "%s/.local/state/keelson", home != NULL ? home : "");
+        (void)path_format(found, sizeof found, "%s/.local/state/keelson", home != NULL ? home : "");
     } else {
-        (void)snprintf(found, sizeof found, "%s/state", records_folder());
+        (void)path_format(found, sizeof found, "%s/state", records_folder());
     }
     return found;
 }
