@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "files.h"
@@ -74,6 +75,7 @@ static void pump(struct copy *c)
             c->ended(c);
             return;
         }
+        c->n_read += (uint64_t)n;
         written = write_some(c, piece, (size_t)n);
         if (written < (size_t)n) {
             buf_append(&c->unwritten, piece + written, (size_t)n - written);
@@ -132,4 +134,25 @@ void copy_finish(struct copy *c)
     if (copy_runs(c) && c->fifo == NULL) {
         timer_start(&c->timer, 0, pump_due);
     }
+}
+
+static uint64_t waiting_in(int fd)
+{
+    int n = 0;
+
+    return ioctl(fd, FIONREAD, &n) == 0 ? (uint64_t)n : 0;
+}
+
+uint64_t copy_produced(const struct copy *c)
+{
+    return c->n_read + (copy_runs(c) ? waiting_in(c->from.fd) : 0);
+}
+
+uint64_t copy_delivered(const struct copy *c, const char *fifo)
+{
+    int fd = open(fifo, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    uint64_t held = c->unwritten.len + waiting_in(fd);
+
+    files_close(&fd);
+    return c->n_read > held ? c->n_read - held : 0; /* two copies may share the FIFO */
 }

@@ -15,6 +15,7 @@ struct copy {
     uint64_t pause_ms;
     int own_reader; /* keeps the FIFO's data while containerd restarts */
     bool ends_when_empty;
+    uint64_t n_read;
     void (*ended)(struct copy *c); /* at the end of the source; both are closed by then */
     void *owner;
 };
@@ -30,6 +31,11 @@ void copy_start_to_fifo(struct copy *c, int from, const char *fifo);
 void copy_finish(struct copy *c);
 /* Ends it at once, without the callback. */
 void copy_stop(struct copy *c);
+
+/* How many bytes the source has produced so far, whether they are read or not. */
+uint64_t copy_produced(const struct copy *c);
+/* How many of them are no longer on their way to the reader of `fifo`, also after the end. */
+uint64_t copy_delivered(const struct copy *c, const char *fifo);
 
 static inline bool copy_runs(const struct copy *c)
 {

@@ -12,7 +12,7 @@
 #include "publisher.h"
 #include "task.h"
 
-enum { EARLY_EXITS_MAX = 4096, UNKNOWN_STATUS = 255 };
+enum { EARLY_EXITS_MAX = 4096, UNKNOWN_STATUS = 255, STALL_MS = 2000 };
 
 struct early_exit {
     pid_t pid;
@@ -97,12 +97,25 @@ static void remove_files(const struct process *p)
     }
 }
 
+static void tell_waiters(struct process *p)
+{
+    struct list *node;
+
+    timer_stop(&p->delivery);
+    while ((node = list_pop_front(&p->waiters)) != NULL) {
+        process_tell_exit(p, list_entry(node, struct call, node));
+    }
+}
+
 void process_remove(struct process *p)
 {
     struct container *c = p->container;
     struct list *node;
 
     kvs_assert(p->call == NULL && !p->is_starting && !child_runs(&p->child));
+    if (p->state == PROCESS_STOPPED) {
+        tell_waiters(p);
+    }
     list_splice_back(&p->queue, &p->waiters);
     while ((node = list_pop_front(&p->queue)) != NULL) {
         call_fail(list_entry(node, struct call, node), CALL_NOT_FOUND, "%s was deleted: not found",
@@ -192,9 +205,26 @@ void process_tell_exit(const struct process *p, struct call *call)
     call_reply(call, &reply);
 }
 
+/* No event tells that a FIFO has become empty. */
+static void await_delivery(struct timer *t)
+{
+    struct process *p = container_of(t, struct process, delivery);
+    uint64_t left = streams_undelivered(&p->streams);
+    uint64_t now_ms = poller_now_ms();
+
+    if (left < p->undelivered) {
+        p->undelivered = left;
+        p->progress_at_ms = now_ms;
+    }
+    if (left == 0 || now_ms - p->progress_at_ms >= STALL_MS) {
+        tell_waiters(p);
+    } else {
+        timer_start(t, 1 + (now_ms - p->progress_at_ms) / 8, await_delivery);
+    }
+}
+
 static void stop(struct process *p)
 {
-    struct list *node;
     BUF(event);
 
     p->state = PROCESS_STOPPED;
@@ -207,9 +237,8 @@ static void stop(struct process *p)
         wire_put_time(&event, 5, p->exited_at);
         publish("exit", "TaskExit", &event);
     }
-    while ((node = list_pop_front(&p->waiters)) != NULL) {
-        process_tell_exit(p, list_entry(node, struct call, node));
-    }
+    p->undelivered = UINT64_MAX;
+    await_delivery(&p->delivery);
 }
 
 static void settle(struct container *c);

@@ -34,7 +34,7 @@ static void tell_state(struct process *p, struct call *call)
 
 static void await_exit(struct process *p, struct call *call)
 {
-    if (p->state == PROCESS_STOPPED) {
+    if (p->state == PROCESS_STOPPED && p->delivery.due == NULL) {
         process_tell_exit(p, call);
     } else {
         call->only_waits = true;

@@ -86,9 +86,27 @@ static void logger_ended(struct logger *l)
 
 void streams_see_exit(struct streams *s)
 {
+    for (int i = STREAM_OUT; i < STREAM_COUNT; i++) {
+        s->at_exit[i] = copy_produced(&s->copies[i]);
+    }
     if (s->has_terminal) {
         copy_finish(&s->copies[STREAM_OUT]);
     }
+}
+
+/* A terminal does not tell all that it holds, so its copy has to end. */
+uint64_t streams_undelivered(const struct streams *s)
+{
+    uint64_t n = 0;
+
+    for (int i = STREAM_OUT; i < STREAM_COUNT; i++) {
+        const struct copy *c = &s->copies[i];
+        uint64_t due = s->has_terminal ? copy_produced(c) + copy_runs(c) : s->at_exit[i];
+        uint64_t done = s->is_fifo[i] && due > 0 ? copy_delivered(c, s->paths[i]) : due;
+
+        n += due > done ? due - done : 0;
+    }
+    return n;
 }
 
 void streams_fini(struct streams *s)
@@ -240,6 +258,7 @@ static bool start_output(struct streams *s, int stream)
     int to;
 
     if (stat(path, &info) == 0 && S_ISFIFO(info.st_mode)) {
+        s->is_fifo[stream] = true;
         copy_start_to_fifo(&s->copies[stream], take(&s->ours[stream]), path);
         return true;
     }

@@ -23,6 +23,8 @@ struct streams {
     int console;              /* the socket on which runc hands over the terminal */
     char *console_path;
     struct copy copies[STREAM_COUNT];
+    bool is_fifo[STREAM_COUNT];
+    uint64_t at_exit[STREAM_COUNT]; /* the bytes that the process has written */
     struct logger logger;
     struct timer patience;
     void (*drained)(struct streams *s);
@@ -45,6 +47,8 @@ void streams_close_input(struct streams *s);
 KVS_MUST_USE bool streams_resize(struct streams *s, unsigned width, unsigned height);
 /* The process has ended. */
 void streams_see_exit(struct streams *s);
+/* Afterwards: how much of its output the readers of FIFOs have not taken yet. */
+uint64_t streams_undelivered(const struct streams *s);
 
 /* Waits for the end of the output, at most for `patience_ms`, and closes everything. `drained` runs
  * later, and may free `s`. */

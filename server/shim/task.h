@@ -8,7 +8,9 @@
  *    thus delays no other process, and no question about its own state.
  * 2. A process' start is published before its exit. An OOM kill, and the exits of a container's
  *    other processes, are published before the exit of its first.
- * 3. A process is freed only while it has no call. */
+ * 3. A process is freed only while it has no call.
+ * 4. A Wait is answered after the process' output has been read, because containerd's client closes
+ *    its FIFOs when it deletes the process. A reader that stalls delays it by two seconds. */
 #ifndef SHIM_TASK_H
 #define SHIM_TASK_H
 
@@ -34,7 +36,10 @@ struct process {
     struct timespec exited_at;
     struct streams streams;
     struct list waiters;
-    struct call *call; /* the one that is being carried out */
+    struct timer delivery;   /* runs while the waiters of a stopped process are held back */
+    uint64_t undelivered;    /* the fewest bytes so far */
+    uint64_t progress_at_ms; /* when that number has last fallen */
+    struct call *call;       /* the one that is being carried out */
     struct list queue;
     struct timer next_call;
     struct child child;
