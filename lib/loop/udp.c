@@ -229,7 +229,8 @@ static bool udp_address(const struct net_addr *addr, struct udp_peer *ret_peer, 
     p->addr.in6.sin6_family = AF_INET6;
     p->addr.in6.sin6_port = htons(addr->port);
     *ret_len = sizeof p->addr.in6;
-    return addr->host[0] == '\0' || inet_pton(AF_INET6, addr->host, &p->addr.in6.sin6_addr) == 1;
+    /* A link-local address names its interface: fe80::1%wlan0. */
+    return addr->host[0] == '\0' || uv_ip6_addr(addr->host, addr->port, &p->addr.in6) == 0;
 }
 
 static int udp_new(struct loop *l, unsigned n_slots, udp_cb cb, void *ctx, struct udp_socket **ret)
