@@ -105,7 +105,7 @@ static bool link_move(struct link *l)
            !(l->sides[0].has_ended && l->sides[1].has_ended);
 }
 
-static _Noreturn void forward(int listener, const struct sockaddr_in *node)
+_Noreturn void port_forward_run(int listener, const struct sockaddr_in *node)
 {
     struct link *links[LINKS_MAX];
     struct pollfd fds[2 * LINKS_MAX + 1];
@@ -151,5 +151,5 @@ int port_forward_main(int argc, char **argv)
         return 1;
     }
     notify_service_manager("READY=1");
-    forward(listener, &node);
+    port_forward_run(listener, &node);
 }
