@@ -26,6 +26,7 @@
 #include "kube/node/kubelet/driver/volumes/pod_certificates.h"
 #include "kube/node/kubelet/driver/volumes/trust_bundles.h"
 #include "kube/object/json/lists.h"
+#include "kube/node/kubelet/pod/machine_files.h"
 
 /* A small pod could otherwise name a large bundle thousands of times. */
 enum { CERTIFICATES_MAX_MIB = 16 };
@@ -123,6 +124,33 @@ yyjson_mut_val *volumes_find(const struct pod *p, struct kvs_view name)
                                "name", name);
 }
 
+/* On a node of a local cluster, a path in /etc or /opt means the machine's, unless it begins with a
+ * name that is the node's own. The links there do not cover new names, or the whole directory. */
+static void find_on_machine(char path[PATH_BYTES])
+{
+    enum { TOP = sizeof "/etc" - 1 };
+    char other[PATH_BYTES];
+    char target[sizeof MACHINE_FILES];
+    const char *name = path + TOP;
+    ssize_t len;
+
+    if ((strncmp(path, "/etc", TOP) != 0 && strncmp(path, "/opt", TOP) != 0) ||
+        (*name != '/' && *name != '\0') ||
+        !path_format(other, sizeof other, "%.*s/" MACHINE_FILES, TOP, path) ||
+        access(other, F_OK) != 0) {
+        return;
+    }
+    name += strspn(name, "/");
+    (void)path_format(other, sizeof other, "%.*s/%.*s", TOP, path, (int)strcspn(name, "/"), name);
+    len = readlink(other, target, sizeof target);
+    if ((*name == '\0' || (len < 0 && errno == ENOENT) ||
+         (len == (ssize_t)sizeof target &&
+          memcmp(target, MACHINE_FILES "/", sizeof target) == 0)) &&
+        path_format(other, sizeof other, "%.*s/" MACHINE_FILES "%s", TOP, path, path)) {
+        (void)path_format(path, PATH_BYTES, "%s", other);
+    }
+}
+
 void volumes_source(const struct pod *p, struct kvs_view name, char path[PATH_BYTES])
 {
     yyjson_mut_val *volume = volumes_find(p, name);
@@ -130,8 +158,10 @@ void volumes_source(const struct pod *p, struct kvs_view name, char path[PATH_BY
 
     if (claims_is(volume)) {
         claims_source(p, name, path);
+        find_on_machine(path);
     } else if (host != NULL) {
         (void)path_format(path, PATH_BYTES, "%s", cri_text(kube_json_get_str(host, "path").data));
+        find_on_machine(path);
     } else if (kube_json_is_set(kube_json_get(volume, "csi"))) {
         folder_path(p, path, "/volumes/kubernetes.io~csi/%.*s/mount", (int)name.len,
                     (const char *)name.data);
@@ -195,17 +225,22 @@ int volumes_check_host(yyjson_mut_val *host, struct kvs_error *error)
                  {"Socket", S_IFSOCK, "a socket file"},
                  {"CharDevice", S_IFCHR, "a character device"},
                  {"BlockDevice", S_IFBLK, "a block device"}};
-    const char *path = cri_text(kube_json_get_str(host, "path").data);
+    const char *given = cri_text(kube_json_get_str(host, "path").data);
+    char path[PATH_BYTES];
     struct stat st;
     int err = folder_check_path(kube_json_get_str(host, "path"), error);
 
+    if (err == 0 && !path_format(path, sizeof path, "%s", given)) {
+        err = error_errno(error, given);
+    }
     if (err == 0) {
+        find_on_machine(path);
         err = create_host(host, path, error);
     }
     for (size_t i = 0; i < ARRAY_LEN(types) && err == 0; i++) {
         if (kube_json_is(host, "type", types[i].type) &&
             (stat(path, &st) != 0 || (st.st_mode & S_IFMT) != types[i].mode)) {
-            err = error_set(error, KVS_E_INVALID, "hostPath type check failed: %s is not %s", path,
+            err = error_set(error, KVS_E_INVALID, "hostPath type check failed: %s is not %s", given,
                             types[i].what);
         }
     }
