@@ -141,11 +141,12 @@ struct kubelet_options {
     const char *hostname;
     const char *node_ip;
     const char *root_dir;
-    const char *log_dir;       /* for container logs */
-    const char *sandbox_image; /* never removed */
-    const char *pinned_images; /* file with more images that are never removed; NULL: none */
-    const char *labels;        /* "a=b,c=d" */
-    const char *taints;        /* "key=value:NoSchedule,..." */
+    const char *log_dir;          /* for container logs */
+    const char *sandbox_image;    /* never removed */
+    const char *pinned_images;    /* file with more images that are never removed; NULL: none */
+    bool containers_share_cgroup; /* the runtime's CPU and memory figures are not theirs */
+    const char *labels;           /* "a=b,c=d" */
+    const char *taints;           /* "key=value:NoSchedule,..." */
     const char *authorization_mode;
     const char *fail_swap_on;   /* a string, so "--fail-swap-on true" works */
     const char *cloud_provider; /* "external": a cloud controller initializes the node */
