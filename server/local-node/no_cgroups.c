@@ -1,6 +1,7 @@
 #include "no_cgroups.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "cluster/script/files.h"
@@ -11,6 +12,8 @@ int no_cgroups_install(const char *bin, const char *runc, struct kvs_error *erro
     const char *script =
         textf("#!/bin/sh\nexec %s/keelson run-without-cgroups %s \"$@\"\n", shell_word(bin), runc);
 
+    /* Not as a flag, which Kubernetes' own kubelet would refuse. */
+    (void)setenv("KUBELET_CONTAINERS_SHARE_CGROUP", "true", 1);
     return files_put(NO_CGROUPS_RUNTIME, view_str(script), 0755, error);
 }
 

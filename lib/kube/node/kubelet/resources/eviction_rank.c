@@ -122,10 +122,11 @@ static struct rank rank_of(const struct kubelet_candidate *c,
                            struct arena *arena)
 {
     struct rank r = {.candidate = *c,
-                     .unknown = c->usage == NULL,
+                     .unknown = c->usage == NULL ||
+                                (signal == KUBELET_MEMORY_AVAILABLE && c->usage->usage.is_absent),
                      .priority = kube_json_get_int(kube_json_get(c->pod, "spec"), "priority", 0)};
 
-    if (c->usage != NULL) {
+    if (!r.unknown) {
         r.excess =
             used(c, signal, own_disk) - requested(c->pod, kubelet_signal_resource(signal), arena);
         /* Pods cannot request PIDs, so priority comes first. */

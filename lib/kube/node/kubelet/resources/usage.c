@@ -15,6 +15,7 @@ void kubelet_usage_add(struct kubelet_usage *sum, const struct kubelet_usage *mo
     sum->rss_bytes += more->rss_bytes;
     sum->nano_cores += more->nano_cores;
     sum->has_rate = sum->has_rate || more->has_rate;
+    sum->is_absent = sum->is_absent || more->is_absent;
 }
 
 void kubelet_usage_rate(struct kube_answer_cache *before,

@@ -25,6 +25,7 @@ struct kubelet_usage {
     uint64_t rss_bytes;     /* without any cached files */
     uint64_t nano_cores;    /* recent CPU usage: kubelet_usage_rate */
     bool has_rate;
+    bool is_absent; /* there are no figures, only the time: the container has no cgroup */
 };
 
 /* A file system, or a directory tree on one. */

@@ -46,6 +46,9 @@ static void write_value(struct buf *to,
 {
     const uint64_t second_ns = 1000000000;
 
+    if (usage->is_absent && s->value != BEGAN && s->value != WRITTEN && s->value != SEEN) {
+        return;
+    }
     buf_printf(to, labels[0] != '\0' ? "%s{%s} " : "%s%s ", s->name, labels);
     switch (s->value) {
     case CPU:

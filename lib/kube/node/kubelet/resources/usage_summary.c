@@ -52,9 +52,13 @@ static void summary_usage(struct kube_edit *e,
                           const struct kubelet_cgroup_usage *cgroup)
 {
     uint64_t limit = cgroup->values[KUBELET_MEMORY_LIMIT_BYTES];
-    yyjson_mut_val *cpu = summary_part(e, to, "cpu", usage->at_ms);
+    yyjson_mut_val *cpu;
     yyjson_mut_val *memory;
 
+    if (usage->is_absent) {
+        return;
+    }
+    cpu = summary_part(e, to, "cpu", usage->at_ms);
     if (usage->has_rate) {
         edit_int(e, cpu, "usageNanoCores", (int64_t)usage->nano_cores);
     }

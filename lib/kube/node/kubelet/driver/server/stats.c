@@ -145,7 +145,9 @@ static void gather_system(struct measuring *m)
 {
     char path[PATH_BYTES];
 
-    m->system_paths[0] = cgroup_tree_own_path(path) ? keep(m, path) : NULL;
+    m->system_paths[0] = !m->kubelet->options.containers_share_cgroup && cgroup_tree_own_path(path)
+                             ? keep(m, path)
+                             : NULL;
     m->system_paths[1] = cgroups_path_of_all(m->kubelet, path) ? keep(m, path) : NULL;
     m->node.system[0] =
         (struct kubelet_container_usage){.name = "kubelet", .began_ms = m->node.began_ms};
@@ -460,12 +462,16 @@ static void find_sandbox(struct measuring *m, struct sandbox *s)
     }
 }
 
-static void take_stats(const Cri__ContainerStats *stats, struct kubelet_container_usage *to)
+static void take_stats(const struct measuring *m,
+                       const Cri__ContainerStats *stats,
+                       struct kubelet_container_usage *to)
 {
     to->written = (struct kubelet_disk){.used_bytes = stats->writable_layer->used_bytes->value,
                                         .inodes_used = stats->writable_layer->inodes_used->value,
                                         .is_known = true};
-    if (to->usage.at_ms == 0) {
+    if (to->usage.at_ms == 0 && m->kubelet->options.containers_share_cgroup) {
+        to->usage = (struct kubelet_usage){.at_ms = m->node.usage.at_ms, .is_absent = true};
+    } else if (to->usage.at_ms == 0) {
         to->usage = (struct kubelet_usage){.at_ms = stats->cpu->timestamp / NS_PER_MS,
                                            .cpu_ns = stats->cpu->usage_core_nano_seconds->value,
                                            .used_bytes = stats->memory->usage_bytes->value,
@@ -483,7 +489,7 @@ static void stats_told(void *ctx, const struct cri_result *result)
     for (size_t i = 0; all != NULL && i < all->n_stats; i++) {
         for (size_t j = 0; j < s->pod->n_containers; j++) {
             if (strcmp(all->stats[i]->attributes->id, s->pod->containers[j].id) == 0) {
-                take_stats(all->stats[i], &s->pod->containers[j]);
+                take_stats(m, all->stats[i], &s->pod->containers[j]);
             }
         }
     }
