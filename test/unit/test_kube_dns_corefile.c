@@ -101,7 +101,7 @@ TEST(test_kubeadm)
     assert_int_equal(b->n_forwards, 1);
     assert_int_equal(b->forwards[0].n_to, 2);
     assert_string_equal(b->forwards[0].to[0].place.host, "10.0.0.2");
-    assert_string_equal(b->forwards[0].to[1].place.host, "fe80::1");
+    assert_string_equal(b->forwards[0].to[1].place.host, "fe80::1%eth0");
     assert_int_equal(b->forwards[0].to[0].place.port, 53);
     assert_int_equal(b->forwards[0].max_concurrent, 1000);
     assert_int_equal(b->cache.success_ttl, 30);

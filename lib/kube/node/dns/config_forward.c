@@ -24,6 +24,15 @@ enum {
 
 /* --- upstreams -------------------------------------------------------------------------------- */
 
+static int forward_check_count(struct config_reader *r,
+                               const struct dns_forward_options *o,
+                               const struct corefile_word *w)
+{
+    return o->n_to <= UPSTREAMS_MAX
+               ? 0
+               : corefile_fail(r->error, w, "forward supports at most %d servers", UPSTREAMS_MAX);
+}
+
 static int
 forward_add(struct config_reader *r, struct dns_forward_options *o, const struct corefile_word *w)
 {
@@ -40,9 +49,28 @@ forward_add(struct config_reader *r, struct dns_forward_options *o, const struct
     if (err == 0 && to->place.host[0] == '\0') {
         err = corefile_fail(r->error, w, "'%s' does not name a server", w->text);
     }
-    return err != 0 || o->n_to <= UPSTREAMS_MAX
-               ? err
-               : corefile_fail(r->error, w, "forward supports at most %d servers", UPSTREAMS_MAX);
+    return err != 0 ? err : forward_check_count(r, o, w);
+}
+
+/* As in the C library, what is no address is ignored. A link-local one keeps its interface. */
+static int forward_add_listed(struct config_reader *r,
+                              struct dns_forward_options *o,
+                              const struct corefile_word *file,
+                              const char *address)
+{
+    size_t len = strcspn(address, "%;#");
+    struct dns_upstream *to;
+    struct kube_ip ip;
+
+    if (!kube_ip_parse(view_make(address, len), &ip)) {
+        return 0;
+    }
+    to = config_add(r, o->to, &o->n_to, sizeof *to);
+    o->to = to;
+    to[o->n_to - 1] = (struct dns_upstream){.place.port = PORT_DNS};
+    (void)snprintf(to[o->n_to - 1].place.host, DNS_HOST_MAX, "%.*s",
+                   (int)(strchr(address, ':') != NULL ? strcspn(address, ";#") : len), address);
+    return forward_check_count(r, o, file);
 }
 
 /* The lines "nameserver ADDRESS" of a file such as /etc/resolv.conf. */
@@ -50,29 +78,22 @@ static int forward_add_file(struct config_reader *r,
                             struct dns_forward_options *o,
                             const struct corefile_word *w)
 {
-    size_t n_before = o->n_to;
     BUF(text);
-    char *at;
+    char *rest;
     int err = r->source->import(r->source->ctx, w->text, &text, r->error);
 
     buf_append_u8(&text, 0);
-    at = (char *)text.data;
-    while (err == 0 && *at != '\0') {
-        size_t len = strcspn(at, "\n");
-        char address[DNS_HOST_MAX + 1];
+    rest = (char *)text.data;
+    while (err == 0 && rest != NULL) {
+        char address[DNS_HOST_MAX];
         char word[16];
 
-        if (sscanf(at, " %15s %64s", word, address) == 2 && strcmp(word, "nameserver") == 0) {
-            struct corefile_word server = {address, w->file, w->line, false};
-
-            address[strcspn(address, "%")] = '\0'; /* drop the IPv6 scope */
-            err = forward_add(r, o, &server);
+        if (sscanf(strsep(&rest, "\n"), " %15s %63s", word, address) == 2 &&
+            strcmp(word, "nameserver") == 0) {
+            err = forward_add_listed(r, o, w, address);
         }
-        at += len + (at[len] == '\n' ? 1 : 0);
     }
-    return err != 0 || o->n_to > n_before
-               ? err
-               : corefile_fail(r->error, w, "no nameservers found in %s", w->text);
+    return err;
 }
 
 static int
@@ -87,7 +108,10 @@ forward_to(struct config_reader *r, struct dns_forward_options *o, const struct 
         err =
             is_file && r->source->import != NULL ? forward_add_file(r, o, w) : forward_add(r, o, w);
     }
-    return err;
+    return err != 0 || o->n_to > 0
+               ? err
+               : corefile_fail(r->error, &line->words[2], "no nameservers found in %s",
+                               line->words[2].text);
 }
 
 /* --- options ---------------------------------------------------------------------------------- */

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/alloc.h"
 #include "base/checksum.h"
@@ -58,7 +59,9 @@ static int setup_import(void *ctx, const char *pattern, struct buf *to, struct k
         err = read_more(path, to, error);
     } else if (glob(path, 0, NULL, &found) == 0) {
         for (size_t i = 0; i < found.gl_pathc && err == 0; i++) {
-            err = read_more(found.gl_pathv[i], to, error);
+            if (access(found.gl_pathv[i], F_OK) == 0) { /* a link may lead nowhere */
+                err = read_more(found.gl_pathv[i], to, error);
+            }
         }
         globfree(&found);
     }
