@@ -4,11 +4,11 @@
 
 #include "cluster/installed/identity/access.h"
 #include "cluster/local/caller.h"
-#include "cluster/local/dns_relay.h"
 #include "cluster/local/encryption.h"
 #include "cluster/local/ending.h"
 #include "cluster/local/extra_config.h"
 #include "cluster/local/kubeconfig.h"
+#include "cluster/local/node_warnings.h"
 #include "cluster/local/pause.h"
 #include "cluster/local/ports.h"
 #include "cluster/local/roster.h"
@@ -122,7 +122,7 @@ static int start_announce(struct launch *l)
         return 1;
     }
     if (l->c->options.machines > 0) {
-        resolvers_warn();
+        node_warnings_print(l->c);
     }
     status = s->merge_into != NULL ? cmd_merge(l->c, s->merge_into) : 0;
     if (l->foreground) {

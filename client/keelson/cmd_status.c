@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "cluster/local/dns_relay.h"
+#include "cluster/local/node_warnings.h"
 #include "cluster/local/probe.h"
 #include "cluster/plan/node_paths.h"
 #include "cluster/script/files.h"
@@ -231,7 +231,7 @@ int cmd_status(struct cluster *c)
         print_machines(c, rows);
     }
     if (running && c->saved.machines > 0) {
-        resolvers_warn();
+        node_warnings_print(c);
     }
     return status;
 }
