@@ -5,14 +5,13 @@
  *                                     `--> kubelet, kube-proxy
  *
  * With it, all of them end, and what they have mounted and set up in the network is gone. It sees
- * the machine's files, but has /run, /var/lib and /var/log of its own, and keeps to itself what it
- * writes to /etc and /opt. */
+ * the machine's files, but has /run, /var/lib and /var/log of its own, and a few names in /etc and
+ * /opt. */
 #ifndef KEELSON_NODE_H
 #define KEELSON_NODE_H
 
 #include "cluster/local/cluster.h"
 #include "cluster/plan/node_paths.h"
-#include "cluster/script/resolvers.h"
 
 enum { NODE_PARTS = 4 };
 
@@ -27,7 +26,6 @@ struct node {
     char folder[NODE_PATH_MAX]; /* what it keeps, in the cluster's folder */
     char bin[NODE_PATH_MAX];
     char cgroup[NODE_PATH_MAX]; /* of all its pods */
-    struct resolvers resolvers;
 };
 
 /* The command `keelson run-node DIR NAME NUMBER FABRIC PODS [EXTRA-CONFIG...]`; returns its exit
@@ -37,8 +35,21 @@ int node_main(int argc, char **argv);
 /* node_network.c: an interface to the fabric. All calls: KVS_E_*, in words in `error`. */
 KVS_MUST_USE int node_connect(const struct node *n, struct kvs_error *error);
 
-/* node_places.c: folders of its own. Notes the machine's name servers first. */
-KVS_MUST_USE int node_mount(struct node *n, struct kvs_error *error);
+/* node_proxy.c: a part of node_connect. `machine` is the machine's network namespace. */
+KVS_MUST_USE int node_use_proxy(const struct node *n, int machine, struct kvs_error *error);
+
+/* node_places.c: folders of its own. */
+KVS_MUST_USE int node_mount(const struct node *n, struct kvs_error *error);
+/* Afterwards, every few seconds. It needs scratch memory only when something has changed. */
+void node_follow_machine(const struct node *n);
+
+/* node_mirror.c: /etc and /opt; parts of the two above. */
+KVS_MUST_USE int node_mirror(const struct node *n, struct kvs_error *error);
+KVS_MUST_USE int node_mirror_follow(struct kvs_error *error);
+
+/* node_resolvers.c: /etc/resolv.conf, likewise. The first comes before all mounts. */
+void node_resolvers_open(void);
+KVS_MUST_USE int node_resolvers_follow(const struct node *n, struct kvs_error *error);
 
 /* node_cgroups.c: control groups as every runtime takes them; a part of node_mount. */
 KVS_MUST_USE int node_mount_cgroups(struct kvs_error *error);

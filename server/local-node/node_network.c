@@ -7,7 +7,9 @@
 
 #include "base/error.h"
 #include "base/path.h"
+#include "cluster/local/dns_relay.h"
 #include "cluster/script/run.h"
+#include "cluster/script/scratch.h"
 #include "node.h"
 
 enum { BATCH_MAX = 1024 };
@@ -63,14 +65,24 @@ static int network_plug(const struct node *n, int machine, int own, struct kvs_e
     return err;
 }
 
-/* What the machine sends to pods of other nodes comes through the first node; so has the answer. */
-static int network_masquerade(const struct node *n, struct kvs_error *error)
+/* Queries of the node and its pods go to the relay's port. What the machine sends to pods of other
+ * nodes comes through the first node; so has the answer. */
+static int network_rules(const struct node *n, struct kvs_error *error)
 {
-    const char *const args[] = {"iptables",    "--wait",       "-t",           "nat",        "-A",
-                                "POSTROUTING", "-s",           n->fabric.host, "-o",         "eth0",
-                                "-d",          n->fabric.pods, "-j",           "MASQUERADE", NULL};
+    static const char *const args[] = {"iptables-restore", "--wait", "--noflush", NULL};
+    const char *host = n->fabric.host;
+    const char *rules = "*nat\n";
 
-    return n->number == 1 ? run_with_input(args, "", error) : 0;
+    for (int i = 0; i < 4; i++) {
+        rules = textf("%s-A %s -d %s -p %s --dport 53 -j DNAT --to-destination %s:%s\n", rules,
+                      i < 2 ? "OUTPUT" : "PREROUTING", host, i % 2 == 0 ? "udp" : "tcp", host,
+                      DNS_RELAY_PORT);
+    }
+    if (n->number == 1) {
+        rules = textf("%s-A POSTROUTING -s %s -o eth0 -d %s -j MASQUERADE\n", rules, host,
+                      n->fabric.pods);
+    }
+    return run_with_input(args, textf("%sCOMMIT\n", rules), error);
 }
 
 int node_connect(const struct node *n, struct kvs_error *error)
@@ -85,7 +97,6 @@ int node_connect(const struct node *n, struct kvs_error *error)
         return error_errno(error, "cannot create the node's network namespace");
     }
     err = network_plug(n, machine, own, error);
-    (void)close(machine);
     (void)close(own);
     (void)snprintf(input, sizeof input,
                    "link set lo up\naddress add %s/24 dev eth0\nlink set eth0 up\n"
@@ -97,5 +108,9 @@ int node_connect(const struct node *n, struct kvs_error *error)
     if (err == 0) {
         err = network_setting("ipv4/ip_forward", "1", error);
     }
-    return err != 0 ? err : network_masquerade(n, error);
+    if (err == 0) {
+        err = node_use_proxy(n, machine, error);
+    }
+    (void)close(machine);
+    return err != 0 ? err : network_rules(n, error);
 }

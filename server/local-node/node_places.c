@@ -13,70 +13,14 @@
 #include "base/file.h"
 #include "base/path.h"
 #include "cluster/script/capable.h"
-#include "cluster/script/scratch.h"
+#include "cluster/script/files.h"
+#include "kube/node/kubelet/pod/machine_files.h"
 #include "node.h"
 
 static int make_folder(const char *path, struct kvs_error *error)
 {
     errno = file_make_dirs(path, 0755);
     return errno == 0 ? 0 : error_errno(error, path);
-}
-
-/* --- name servers ----------------------------------------------------------------------------- */
-
-static int write_resolvers(const struct node *n, struct kvs_error *error)
-{
-    static const char path[] = "/etc/resolv.conf";
-    FILE *file;
-
-    (void)unlink(path); /* often a link to what is in the machine's /run */
-    file = fopen(path, "we");
-    if (file != NULL) {
-        (void)fputs(n->resolvers.text, file);
-        if (!n->resolvers.are_reachable) {
-            (void)fprintf(file, "nameserver %s\n", n->fabric.host);
-        }
-    }
-    return file != NULL && fclose(file) == 0 ? 0 : error_errno(error, path);
-}
-
-/* --- mounts ----------------------------------------------------------------------------------- */
-
-/* What is written there is the node's own; what was there is still seen. On a file system that
- * cannot be the upper layer (another overlay), changes last as long as the node. `folders` in there
- * may be those of the machine's root, who is somebody else to a user's node: with folders of its
- * own over them, it can write there. */
-static int mount_over(const struct node *n,
-                      const char *place,
-                      const char *const folders[],
-                      struct kvs_error *error)
-{
-    const char *const bases[] = {n->folder, "/run/keelson"};
-    char options[6 * NODE_PATH_MAX];
-    char upper[2 * NODE_PATH_MAX];
-    char work[2 * NODE_PATH_MAX];
-    char own[3 * NODE_PATH_MAX];
-    int err = 0;
-
-    for (size_t i = 0; i < ARRAY_LEN(bases); i++) {
-        if (!path_format(upper, sizeof upper, "%s%s", bases[i], place)) {
-            return error_errno(error, upper);
-        }
-        if (!path_format(work, sizeof work, "%s%s.work", bases[i], place)) {
-            return error_errno(error, work);
-        }
-        (void)snprintf(options, sizeof options, "lowerdir=%s,upperdir=%s,workdir=%s", place, upper,
-                       work);
-        err = make_folder(work, error);
-        for (size_t f = 0; err == 0 && folders[f] != NULL; f++) {
-            (void)path_format(own, sizeof own, "%s/%s", upper, folders[f]);
-            err = make_folder(own, error);
-        }
-        if (err != 0 || mount("overlay", place, "overlay", 0, options) == 0) {
-            return err;
-        }
-    }
-    return error_errno(error, place);
 }
 
 static int mount_own(const struct node *n, const char *place, struct kvs_error *error)
@@ -143,32 +87,32 @@ static int kept_show(const struct kept *k, const char *place, struct kvs_error *
     return 0;
 }
 
-/* Plugins where the manifests of network add-ons look for them. */
-static int link_plugins(const char *from, struct kvs_error *error)
+static int link_plugin(const char *from, const char *name, struct kvs_error *error)
 {
-    static const char place[] = "/opt/cni/bin";
+    const char *source = textf("%s/%s", from, name);
+    const char *target = textf("/opt/cni/bin/%s", name);
+
+    return access(source, X_OK) == 0 && symlink(source, target) != 0 && errno != EEXIST
+               ? error_errno(error, target)
+               : 0;
+}
+
+/* Plugins where the manifests of network add-ons look for them. `standard` may be NULL. */
+static int link_plugins(const char *standard, struct kvs_error *error)
+{
+    static const char machine[] = MACHINE_FILES_OF("/opt") "/cni/bin";
     static const char *const names[] = {
         "bandwidth", "bridge",  "dhcp", "firewall", "host-local", "ipvlan", "loopback",
         "macvlan",   "portmap", "ptp",  "static",   "tuning",     "vlan",   "host-device"};
-    char source[NODE_PATH_MAX];
-    char target[NODE_PATH_MAX];
+    int err = 0;
 
-    if (strcmp(from, place) == 0) {
-        return 0;
+    JSON_EACH(name, files_list(machine)) {
+        err = err != 0 ? err : link_plugin(machine, json_str(name, ""), error);
     }
-    if (make_folder(place, error) != 0) {
-        return KVS_E_IO;
+    for (size_t i = 0; err == 0 && standard != NULL && i < ARRAY_LEN(names); i++) {
+        err = link_plugin(standard, names[i], error);
     }
-    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-        if (!path_format(source, sizeof source, "%s/%s", from, names[i])) {
-            return error_errno(error, source);
-        }
-        (void)path_format(target, sizeof target, "%s/%s", place, names[i]);
-        if (access(source, X_OK) == 0 && symlink(source, target) != 0 && errno != EEXIST) {
-            return error_errno(error, target);
-        }
-    }
-    return 0;
+    return err;
 }
 
 /* Our own plugin is one short process for each pod, where the others are several. Runtimes also ask
@@ -216,47 +160,36 @@ static int mount_all(const struct node *n, const struct kept *kept, struct kvs_e
     return err != 0 ? err : mount_own(n, NODE_STATE, error);
 }
 
-int node_mount(struct node *n, struct kvs_error *error)
+int node_mount(const struct node *n, struct kvs_error *error)
 {
-    static const char *const etc[] = {"cni/net.d", "containerd/certs.d", NULL};
-    static const char *const opt[] = {"cni/bin", NULL};
     const char *plugins = capable_plugins();
     struct kept kept = {0};
     int err;
 
     kept_open(&kept, n);
-    resolvers_find(&n->resolvers);
+    node_resolvers_open();
     err = mount_all(n, &kept, error);
-    if (err == 0) {
-        err = mount_over(n, "/etc", etc, error);
-    }
-    if (err == 0) {
-        err = kept_show(&kept, "/etc", error);
-    }
-    if (err == 0) { /* the machine's describes other networks, and often only root can read it */
-        err = mount_own(n, "/etc/cni", error);
-    }
-    if (err == 0) {
-        err = make_folder("/etc/cni/net.d", error);
-    }
-    if (err == 0) {
-        err = mount_over(n, "/opt", opt, error);
-    }
-    if (err == 0) {
-        err = kept_show(&kept, "/opt", error);
-    }
     for (size_t i = 0; i < kept.n; i++) {
         (void)close(kept.fds[i]);
     }
+    err = err != 0 ? err : node_mirror(n, error);
     /* What a pod mounts on a folder of the node is seen by the others. */
     if (err == 0 && mount(NULL, "/", NULL, MS_REC | MS_SHARED, NULL) != 0) {
         err = error_errno(error, "/");
     }
-    if (err == 0) {
-        err = write_resolvers(n, error);
-    }
-    if (err == 0 && plugins != NULL) {
-        err = link_plugins(plugins, error);
-    }
+    err = err != 0 ? err : node_resolvers_follow(n, error);
+    err = err != 0 ? err : link_plugins(plugins, error);
     return err != 0 ? err : link_own_plugin(n, error);
+}
+
+void node_follow_machine(const struct node *n)
+{
+    static bool has_failed;
+    struct kvs_error error;
+    bool fails = node_resolvers_follow(n, &error) != 0 || node_mirror_follow(&error) != 0;
+
+    if (fails && !has_failed) {
+        (void)fail("node %s cannot follow a change of the machine: %s", n->name, error.msg);
+    }
+    has_failed = fails;
 }

@@ -1,14 +1,15 @@
-/* Nodes have a loopback of their own. If all name servers are on the machine's, nodes ask the
- * machine's address on the bridge, where a kube-dns relays their queries. */
+/* Nodes and pods have one name server that never changes: the machine's address on the bridge. A
+ * kube-dns there passes their queries to the servers that the machine has at that time. */
 #ifndef KEELSON_DNS_RELAY_H
 #define KEELSON_DNS_RELAY_H
 
 #include "cluster/local/cluster.h"
 
-/* Adds the relay to the cluster's parts if it is needed. KVS_E_IO, in words in `error`. */
-KVS_MUST_USE int resolvers_add_relay(struct cluster *c, struct kvs_error *error);
+/* Nodes redirect port 53 to this one. The machine's own resolver may listen on port 53 of all
+ * addresses, now or later, and need not answer them. */
+#define DNS_RELAY_PORT "653"
 
-/* Prints a warning to standard error if nodes cannot resolve names outside of the cluster. */
-void resolvers_warn(void);
+/* Adds the relay to the cluster's parts. KVS_E_IO, in words in `error`. */
+KVS_MUST_USE int resolvers_add_relay(struct cluster *c, struct kvs_error *error);
 
 #endif
