@@ -97,6 +97,14 @@ static void node_ready(void *ctx)
     (void)setenv("NOTIFY_SOCKET", own, 1);
 }
 
+static const struct node *running;
+
+static void node_tick(void *ctx)
+{
+    (void)ctx;
+    node_follow_machine(running);
+}
+
 static int
 node_run(const struct node *n, const struct plan *plan, char *outer, struct kvs_error *error)
 {
@@ -114,6 +122,7 @@ node_run(const struct node *n, const struct plan *plan, char *outer, struct kvs_
                                     .log_dir = textf("%s/var/log", n->folder),
                                     .state_dir = NODE_STATE,
                                     .ready = node_ready,
+                                    .tick = node_tick,
                                     .ctx = outer};
     int err;
 
@@ -121,6 +130,7 @@ node_run(const struct node *n, const struct plan *plan, char *outer, struct kvs_
     cluster_arg(&parts[1], "%s/../share/keelson/images.tar", n->bin);
     /* Not as a flag, which Kubernetes' own kubelet would refuse. */
     (void)setenv("KUBELET_PINNED_IMAGES_FILE", NODE_PINNED, 0);
+    running = n;
     err = supervisor_run(&supervisor, error);
     node_end();
     return err;
