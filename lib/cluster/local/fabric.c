@@ -73,6 +73,15 @@ static const char *fabric_filter_rules(const struct fabric *f, const char *inser
                  insert, f->bridge, insert, f->bridge, insert, f->bridge);
 }
 
+/* A VPN that comes later may have a smaller MTU than the nodes. The kernel may lack this target. */
+static void fabric_clamp(const struct fabric *f, const char *insert)
+{
+    (void)run_quietly(ARGS("iptables", "--wait", "-t", "mangle", insert, "FORWARD", "-i", f->bridge,
+                           "-p", "tcp", "--tcp-flags", "SYN,RST", "SYN", "-j", "TCPMSS",
+                           "--clamp-mss-to-pmtu"),
+                      NULL);
+}
+
 static int fabric_apply(const char *rules, struct kvs_error *error)
 {
     return run_with_input(ARGS("iptables-restore", "--wait", "--noflush"), rules, error);
@@ -195,6 +204,7 @@ int fabric_open(struct fabric *f,
     if (err == 0) {
         fabric_forward();
         fabric_route(f, fabric_services(config));
+        fabric_clamp(f, "-I");
         err = fabric_apply(textf("%s%s", fabric_nat_rules(f, "-I"), fabric_filter_rules(f, "-I")),
                            error);
     }
@@ -223,6 +233,7 @@ bool fabric_close(const struct fabric *f)
     bool ok =
         fabric_remove_rules(f, "nat", "POSTROUTING") && fabric_remove_rules(f, "filter", "FORWARD");
 
+    fabric_clamp(f, "-D");
     for (unsigned node = 1; node <= CLUSTER_MACHINES_MAX; node++) {
         ok = fabric_remove_link(fabric_cable(f, node)) && ok;
     }
