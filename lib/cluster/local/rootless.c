@@ -73,6 +73,11 @@ void rootless_run(const struct cluster *c)
         (void)fcntl(c->record, F_SETFD, 0);
         add(a, "--state-dir=%s", roster_file(c->dir, ROSTER_ROOTLESS));
     }
+    /* Without a network this may be a link that leads nowhere. rootlesskit hangs if it cannot mount
+     * on it, but writes the file into a copy of /etc. */
+    if (access("/etc/resolv.conf", F_OK) != 0) {
+        add(a, "--copy-up=/etc");
+    }
     add_api_port(a, c);
     add_ports(a, o->port + 1, CLUSTER_API_PORTS - 1);
     add_ports(a, o->store_port, cluster_store_ports(c));
