@@ -172,12 +172,11 @@ int __wrap_text_file_read(const char *path, size_t max, struct buf *to, struct k
 static void check_settings(struct kvs_view file)
 {
     yyjson_mut_val *registries = json_from_yaml(file, NULL);
-    const struct host h = {.cluster.registries = registries};
     BUF(toml);
 
     if (registries != NULL && registries_check(registries)) {
 
-        kvs_assert(registries_write(&h, &toml));
+        kvs_assert(registries_write(registries, HOST_REGISTRIES, &toml));
         check_toml(text_of(buf_view(&toml)));
     }
 }

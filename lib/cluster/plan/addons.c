@@ -39,8 +39,8 @@ static void add_local(const struct plan_settings *s, yyjson_mut_val *addons)
 
 static void add_traefik(const struct plan_settings *s, yyjson_mut_val *addons)
 {
-    bool ingress = plan_has_addon(s->installed.addons, "ingress");
-    bool gateway = plan_has_addon(s->installed.addons, "gateway");
+    bool ingress = plan_has_addon(s->addons, "ingress");
+    bool gateway = plan_has_addon(s->addons, "gateway");
 
     add(addons, "traefik.yaml", ingress || gateway, ARGS(
         "namespace", TRAEFIK_NAMESPACE,
@@ -80,14 +80,14 @@ static const char *helm_definitions(void)
 
 yyjson_mut_val *plan_addons(const struct plan_settings *s)
 {
-    bool has_dns = plan_has_addon(s->installed.addons, "dns");
+    bool has_dns = plan_has_addon(s->addons, "dns");
     const char *memory = s->installed.dns_memory;
     yyjson_mut_val *addons = jsonf("{}");
 
     if (!s->is_server) {
         return addons;
     }
-    add(addons, "storage.yaml", plan_has_addon(s->installed.addons, "storage"), ARGS(NULL));
+    add(addons, "storage.yaml", plan_has_addon(s->addons, "storage"), ARGS(NULL));
     add(addons, PLAN_COREFILE, has_dns, ARGS("domain", s->domain));
     add(addons, "kube-dns.yaml", s->is_local ? s->local.has_containers : has_dns, ARGS(
         "installed", template_bool(!s->is_local),
@@ -100,12 +100,12 @@ yyjson_mut_val *plan_addons(const struct plan_settings *s)
     } else {
         add_traefik(s, addons);
     }
-    if (plan_has_addon(s->installed.addons, "monitoring")) {
+    if (plan_has_addon(s->addons, "monitoring")) {
         add_target(s, addons, COMPONENT_STORE);
         add_target(s, addons, COMPONENT_CONTROLLERS);
         add_target(s, addons, COMPONENT_SCHEDULER);
     }
-    if (plan_has_addon(s->installed.addons, "helm")) {
+    if (plan_has_addon(s->addons, "helm")) {
         json_set_str(addons, "helm.yaml", helm_definitions());
     }
     return addons;

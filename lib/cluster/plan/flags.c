@@ -412,7 +412,7 @@ static void open_metrics(const struct line *l)
 /* An add-on that is off stays off, whatever the user's flags say. */
 static void turn_off_addons(const struct line *l)
 {
-    yyjson_mut_val *addons = l->s->installed.addons;
+    yyjson_mut_val *addons = l->s->addons;
 
     if (l->id == COMPONENT_CONTROLLERS && !plan_has_addon(addons, "load-balancer")) {
         set(l, ARGS("load-balancer-node-addresses", "false"));
@@ -443,13 +443,13 @@ yyjson_mut_val *plan_args(const struct plan_settings *s, enum component_id id, u
         return args;
     }
     writers[id](&line);
-    if (plan_has_addon(s->installed.addons, "monitoring")) {
+    if (plan_has_addon(s->addons, "monitoring")) {
         open_metrics(&line);
     }
     json_merge(line.flags, kube_json_get(s->flags, components[id].name));
     turn_off_addons(&line);
     user_flags_push(args, "--", line.flags);
-    if (id == COMPONENT_APISERVER && !plan_has_addon(s->installed.addons, "metrics")) {
+    if (id == COMPONENT_APISERVER && !plan_has_addon(s->addons, "metrics")) {
         /* This adds to the user's setting. */
         json_push(args, "--runtime-config=metrics.k8s.io/v1beta1=false,metrics.k8s.io/v1=false");
     }

@@ -14,9 +14,9 @@ static unsigned count_local_stores(const struct plan_settings *s)
 }
 
 /* Another proxy may need its ports. Once ours has run, it stays to remove what it has made. */
-static bool needs_proxy(const struct plan_installed *s)
+static bool needs_proxy(const struct plan_settings *s)
 {
-    return s->has_run_proxy || !text_is(s->pod_network, "none") ||
+    return s->installed.has_run_proxy || !text_is(s->installed.pod_network, "none") ||
            plan_has_addon(s->addons, "kube-proxy") || plan_has_addon(s->addons, "network-policy");
 }
 
@@ -29,7 +29,7 @@ unsigned plan_count(const struct plan_settings *s, enum component_id id)
         return s->installed.runtime_socket == NULL;
     }
     if (id == COMPONENT_PROXY) {
-        return s->is_local || needs_proxy(&s->installed);
+        return s->is_local || needs_proxy(s);
     }
     if (id == COMPONENT_TUNNEL) {
         return s->installed.has_tunnel;

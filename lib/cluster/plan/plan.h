@@ -72,9 +72,8 @@ struct plan_installed {
     bool has_run_proxy;
     bool has_kubelet_certificate;
     bool has_proxy_certificate;
-    bool has_private_cni;   /* the usual folders cannot be used */
-    bool has_tunnel;        /* some worker is behind NAT */
-    yyjson_mut_val *addons; /* {NAME: bool}; absent names have their default */
+    bool has_private_cni; /* the usual folders cannot be used */
+    bool has_tunnel;      /* some worker is behind NAT */
 };
 
 /* An installed server is also a node. A local control plane runs beside its nodes, and each of
@@ -91,6 +90,7 @@ struct plan_settings {
     const char *domain;
     yyjson_mut_val *flags;           /* the user's: user_flags.h */
     yyjson_mut_val *encryption_keys; /* list of {name, secret}; the first encrypts */
+    yyjson_mut_val *addons;          /* {NAME: bool}; absent names have their default */
     const char *runc;
     bool is_guest;        /* root only in a user namespace */
     bool may_lower_score; /* the OOM score of processes */

@@ -129,9 +129,9 @@ static const char *read_manifests(const struct host *h, bool gateway, struct app
     yyjson_mut_val *possible = jsonf("{}");
     const char *corefile = "";
 
-    json_merge(possible, settings.installed.addons);
+    json_merge(possible, settings.addons);
     json_set(possible, "gateway", yyjson_mut_bool(json_doc(), gateway));
-    settings.installed.addons = possible;
+    settings.addons = possible;
     JSON_EACH_KEY(name, plan_make(&settings).addons) {
         const char *manifest = json_str(yyjson_mut_obj_iter_get_val(name), "");
 
@@ -169,7 +169,7 @@ keep_default(struct api *api, yyjson_mut_val *ours, const char *list, const char
     return true;
 }
 
-static bool keep_defaults(struct api *api, const struct apply_set *set)
+bool addons_keep_defaults(struct api *api, const struct apply_set *set)
 {
     bool ok = true;
 
@@ -198,7 +198,7 @@ bool addons_sync(const struct host *h, struct api *api, bool may_wait)
         return false;
     }
     corefile = read_manifests(h, gateway && *obstacle == '\0', &set);
-    if (!keep_defaults(api, &set)) {
+    if (!addons_keep_defaults(api, &set)) {
         return false;
     }
     ok = *corefile == '\0' || apply_corefile(api, corefile);

@@ -2,6 +2,7 @@
 #ifndef KEELSON_HOST_ADDONS_H
 #define KEELSON_HOST_ADDONS_H
 
+#include "cluster/installed/content/apply_set.h"
 #include "cluster/installed/state/state.h"
 #include "cluster/script/api.h"
 
@@ -19,5 +20,8 @@ bool addons_offer_helm(struct host *h, struct api *api);
 bool addons_print(const struct host *h, struct api *api);
 /* Prints a line of `keelson status` for each enabled add-on that is not ready. */
 void addons_print_problems(const struct host *h, struct api *api);
+
+/* Takes the mark of the default class off those in `set` where another class has it. */
+bool addons_keep_defaults(struct api *api, const struct apply_set *set);
 
 #endif

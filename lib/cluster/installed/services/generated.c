@@ -35,7 +35,7 @@ static bool write_planned(const struct host *h)
     if (keys == NULL) {
         return false;
     }
-    ok = registries_write(h, &tables);
+    ok = registries_write(h->cluster.registries, HOST_REGISTRIES, &tables);
     settings.installed.registry_tables = text_take(&tables).data;
     settings.installed.handlers = runtime_handlers(h);
     settings.installed.inherited = keys->inherited;

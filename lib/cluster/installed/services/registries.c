@@ -1,10 +1,8 @@
 /* Writes containerd's registry configuration: a directory with hosts.toml for each host. */
 #include "cluster/installed/services/registries.h"
 
-#include "cluster/plan/paths.h"
 #include "cluster/script/files.h"
 
-#define ROOT  HOST_REGISTRIES
 #define TABLE "plugins.\"io.containerd.grpc.v1.cri\".registry"
 
 static const char *server_of(const char *host)
@@ -17,7 +15,8 @@ static const char *directory_of(const char *host)
     return text_is(host, "*") ? "_default" : host;
 }
 
-static void append_tls(struct buf *to, yyjson_mut_val *configs, const char *server)
+static void
+append_tls(struct buf *to, const char *root, yyjson_mut_val *configs, const char *server)
 {
     JSON_EACH_KEY(key, configs) {
         yyjson_mut_val *tls = json_find(yyjson_mut_obj_iter_get_val(key), "tls");
@@ -27,10 +26,10 @@ static void append_tls(struct buf *to, yyjson_mut_val *configs, const char *serv
             continue;
         }
         if (json_find(tls, "ca") != NULL) {
-            buf_printf(to, "ca = \"" ROOT "/%s/ca.pem\"\n", host);
+            buf_printf(to, "ca = \"%s/%s/ca.pem\"\n", root, host);
         }
         if (json_find(tls, "cert") != NULL) {
-            buf_printf(to, "client = [[\"" ROOT "/%s/cert.pem\", \"" ROOT "/%s/key.pem\"]]\n", host,
+            buf_printf(to, "client = [[\"%s/%s/cert.pem\", \"%s/%s/key.pem\"]]\n", root, host, root,
                        host);
         }
         if (kube_json_get_bool(tls, "insecure_skip_verify")) {
@@ -39,7 +38,7 @@ static void append_tls(struct buf *to, yyjson_mut_val *configs, const char *serv
     }
 }
 
-static bool write_hosts(yyjson_mut_val *registries, const char *host)
+static bool write_hosts(const char *root, yyjson_mut_val *registries, const char *host)
 {
     yyjson_mut_val *configs = json_find(registries, "configs");
     yyjson_mut_val *mirrors = json_find(registries, "mirrors");
@@ -47,7 +46,7 @@ static bool write_hosts(yyjson_mut_val *registries, const char *host)
         kube_json_get(mirrors, kube_json_get(mirrors, host) != NULL ? host : "*");
     BUF(b);
 
-    append_tls(&b, configs, server_of(host));
+    append_tls(&b, root, configs, server_of(host));
     if (b.len > 0 && !text_is(host, "*")) {
         /* Without this, containerd would not verify a registry on localhost. */
         buf_printf(&b, "server = \"https://%s\"\n", server_of(host));
@@ -62,18 +61,18 @@ static bool write_hosts(yyjson_mut_val *registries, const char *host)
         if (strlen(server + len) > 1) {
             buf_append_str(&b, "override_path = true\n");
         }
-        append_tls(&b, configs, text_of(view_make(server, len)));
+        append_tls(&b, root, configs, text_of(view_make(server, len)));
     }
-    return files_write(textf(ROOT "/%s/hosts.toml", directory_of(host)), text_take(&b), 0600);
+    return files_write(textf("%s/%s/hosts.toml", root, directory_of(host)), text_take(&b), 0600);
 }
 
-static bool write_pem_files(const char *host, yyjson_mut_val *tls)
+static bool write_pem_files(const char *root, const char *host, yyjson_mut_val *tls)
 {
     static const char *const names[] = {"ca", "cert", "key"};
     bool ok = true;
 
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-        const char *path = textf(ROOT "/%s/%s.pem", host, names[i]);
+        const char *path = textf("%s/%s/%s.pem", root, host, names[i]);
         struct kvs_view pem = kube_json_get_str(tls, names[i]);
 
         ok = (pem.len > 0 ? files_write(path, pem, 0600) : files_remove(path)) && ok;
@@ -97,9 +96,8 @@ static void append_auth(struct buf *toml, const char *host, yyjson_mut_val *auth
     }
 }
 
-bool registries_write(const struct host *h, struct buf *toml)
+bool registries_write(yyjson_mut_val *registries, const char *root, struct buf *toml)
 {
-    yyjson_mut_val *registries = h->cluster.registries;
     yyjson_mut_val *current = jsonf("{}");
     bool ok = true;
 
@@ -112,18 +110,18 @@ bool registries_write(const struct host *h, struct buf *toml)
         const char *host = json_str(key, "");
 
         append_auth(toml, host, json_find(config, "auth"));
-        ok = write_pem_files(directory_of(host), json_find(config, "tls")) && ok;
+        ok = write_pem_files(root, directory_of(host), json_find(config, "tls")) && ok;
         json_set_str(current, directory_of(host), host);
     }
     JSON_EACH_KEY(key, json_find(registries, "mirrors")) {
         json_set(current, directory_of(json_str(key, "")), key);
     }
     JSON_EACH_KEY(key, current) {
-        ok = write_hosts(registries, json_str(yyjson_mut_obj_iter_get_val(key), "")) && ok;
+        ok = write_hosts(root, registries, json_str(yyjson_mut_obj_iter_get_val(key), "")) && ok;
     }
-    JSON_EACH(name, files_list(ROOT)) {
+    JSON_EACH(name, files_list(root)) {
         if (kube_json_get_view(current, kube_json_str(name)) == NULL) {
-            ok = files_remove(textf(ROOT "/%s", json_str(name, ""))) && ok;
+            ok = files_remove(textf("%s/%s", root, json_str(name, ""))) && ok;
         }
     }
     return ok;

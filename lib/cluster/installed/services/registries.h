@@ -8,7 +8,7 @@
 #ifndef KEELSON_HOST_REGISTRIES_H
 #define KEELSON_HOST_REGISTRIES_H
 
-#include "cluster/installed/state/state.h"
+#include "cluster/script/scratch.h"
 
 /* The server behind the name docker.io. */
 #define REGISTRIES_DOCKER_HUB "registry-1.docker.io"
@@ -17,9 +17,9 @@
  * file, so that they work on other nodes. Relative paths start at HOST_ETC. */
 bool registries_check(yyjson_mut_val *registries);
 
-/* Brings the files below HOST_REGISTRIES up to date, and appends the registry tables
+/* Brings the files below `root` up to date, and appends the registry tables
  * of containerd's configuration (version 2) to `toml`. These contain passwords. containerd reads
  * the files for each pull, and the tables only when it starts. */
-bool registries_write(const struct host *h, struct buf *toml);
+bool registries_write(yyjson_mut_val *registries, const char *root, struct buf *toml);
 
 #endif
