@@ -141,6 +141,13 @@ void cluster_machine(const struct cluster *c, unsigned number, char ret_name[CLU
 /* Advances `*number` to the next of them, or from 0 to the first. False after the last. */
 bool cluster_next_machine(const struct cluster *c, unsigned *number);
 
+/* addons.c: fills in what add-ons depend on. */
+void cluster_addon_settings(const struct cluster *c, struct plan_settings *s);
+/* addons.c: has any start set `addons` or `registries`? */
+bool cluster_changes_addons(const struct cluster *c);
+/* addons.c: the part that applies them once the part at `apiserver` is ready, if it has work. */
+void cluster_add_addons(struct cluster *c, int apiserver);
+
 /* The folder of a node in that of its cluster. */
 void node_folder(const char *dir, const char *name, char ret_folder[NODE_PATH_MAX]);
 
