@@ -1,4 +1,4 @@
-# kubeadm's Corefile, to the letter.
+# kubeadm's Corefile, to the letter. A local cluster adds server blocks for the names of its machine.
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: coredns, namespace: kube-system}

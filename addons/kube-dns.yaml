@@ -44,9 +44,9 @@ spec:
 #end
   selector: {matchLabels: {k8s-app: kube-dns}}
   template:
+#if installed
     metadata: {labels: {k8s-app: kube-dns}}
     spec:
-#if installed
       nodeSelector: {node-role.kubernetes.io/control-plane: $label}
       securityContext:
         runAsNonRoot: true
@@ -54,6 +54,10 @@ spec:
         runAsGroup: 65532
         seccompProfile: {type: RuntimeDefault}
         sysctls: [{name: net.ipv4.ip_unprivileged_port_start, value: "53"}]
+#else
+    metadata: {labels: {k8s-app: kube-dns}, annotations: {$annotation: "$host"}}
+    spec:
+      affinity: $affinity
 #end
       serviceAccountName: coredns
       priorityClassName: system-cluster-critical

@@ -104,6 +104,9 @@ spec:
   template:
     metadata: {labels: {app.kubernetes.io/name: traefik}}
     spec:
+#if has_affinity
+      affinity: $affinity
+#end
       serviceAccountName: traefik
       priorityClassName: system-cluster-critical
       tolerations: [{key: node-role.kubernetes.io/control-plane, effect: NoSchedule}]

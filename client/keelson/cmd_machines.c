@@ -12,6 +12,7 @@
 #include "cluster/script/deadline.h"
 #include "cluster/script/files.h"
 #include "commands.h"
+#include "machine_run.h"
 
 enum { WAIT_MS = 120000 };
 
@@ -104,7 +105,8 @@ int cmd_node_add(struct cluster *c)
     }
     cluster_machine(c, number, name);
     api = api_open(c->admin_config, NULL);
-    ok = api != NULL && set_wanted(c, number, true) && await_node(c, api, number, name);
+    ok = api != NULL && set_wanted(c, number, true) && await_node(c, api, number, name) &&
+         machine_follow_images(c, number);
     api_close(api);
     if (ok) {
         (void)printf("Added the node %s.\n", name);

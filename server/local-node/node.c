@@ -12,10 +12,12 @@
 #include "base/path.h"
 #include "cluster/local/cgroups.h"
 #include "cluster/local/extra_config.h"
+#include "cluster/local/loopback.h"
 #include "cluster/script/capable.h"
 #include "cluster/script/run.h"
 #include "cluster/script/scratch.h"
 #include "no_cgroups.h"
+#include "node_images.h"
 
 static bool node_read(struct node *n, int argc, char **argv)
 {
@@ -86,6 +88,18 @@ configured_part(const struct node *n, const struct plan_process *process, int af
     return part;
 }
 
+static struct part
+own_part(const struct node *n, const char *name, const char *const words[], int after)
+{
+    struct part part = {.name = name, .after = after};
+
+    cluster_arg(&part, "%s/keelson", n->bin);
+    for (; *words != NULL; words++) {
+        cluster_arg(&part, "%s", *words);
+    }
+    return part;
+}
+
 /* Tells the cluster's supervisor. Programs that restart later must still report to this one. */
 static void node_ready(void *ctx)
 {
@@ -108,26 +122,36 @@ static void node_tick(void *ctx)
 static int
 node_run(const struct node *n, const struct plan *plan, char *outer, struct kvs_error *error)
 {
-    struct part parts[NODE_PARTS] = {
+    yyjson_mut_val *registries = json_find(n->cluster->saved.config, "registries");
+    struct part parts[PARTS_MAX] = {
         {.name = "containerd", .args = {"containerd"}, .after = -1},
         {.name = "images",
          .args = {"ctr", "--namespace", "k8s.io", "images", "import"},
          .after = 0,
          .once = true},
-        configured_part(n, plan_find(plan, COMPONENT_KUBELET), 1),
-        configured_part(n, plan_find(plan, COMPONENT_PROXY), -1),
     };
     struct supervisor supervisor = {.parts = parts,
-                                    .n_parts = ARRAY_LEN(parts),
                                     .log_dir = textf("%s/var/log", n->folder),
                                     .state_dir = NODE_STATE,
                                     .ready = node_ready,
                                     .tick = node_tick,
                                     .ctx = outer};
+    int last = 1;
     int err;
 
     cluster_planned_args(&parts[0], plan_find(plan, COMPONENT_CONTAINERD));
     cluster_arg(&parts[1], "%s/../share/keelson/images.tar", n->bin);
+    if (node_images_are_kept(n->cluster)) {
+        parts[++last] = own_part(n, "loaded-images", ARGS("run-images", n->dir, "start"), 1);
+        parts[last].once = true;
+    }
+    parts[last + 1] = configured_part(n, plan_find(plan, COMPONENT_KUBELET), last);
+    parts[last + 2] = configured_part(n, plan_find(plan, COMPONENT_PROXY), -1);
+    supervisor.n_parts = (size_t)last + 3;
+    if (yyjson_mut_arr_size(loopback_addresses(registries)) > 0) {
+        parts[supervisor.n_parts++] =
+            own_part(n, "registries", ARGS("run-registries", n->dir, "node"), -1);
+    }
     /* Not as a flag, which Kubernetes' own kubelet would refuse. */
     (void)setenv("KUBELET_PINNED_IMAGES_FILE", NODE_PINNED, 0);
     running = n;
@@ -159,7 +183,7 @@ int node_main(int argc, char **argv)
     }
     if (err == 0) {
         plan = node_plan(&n);
-        err = node_write_files(&plan, &error);
+        err = node_write_files(&n, &plan, &error);
     }
     if (err == 0 && !capable_of_cgroups()) {
         err = no_cgroups_install(n.bin, node_runc(&n), &error);

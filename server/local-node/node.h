@@ -13,8 +13,6 @@
 #include "cluster/local/cluster.h"
 #include "cluster/plan/node_paths.h"
 
-enum { NODE_PARTS = 4 };
-
 struct node {
     const struct cluster *cluster; /* as it was saved when the node started */
     const char *dir;               /* the cluster's */
@@ -55,7 +53,8 @@ KVS_MUST_USE int node_resolvers_follow(const struct node *n, struct kvs_error *e
 KVS_MUST_USE int node_mount_cgroups(struct kvs_error *error);
 
 /* node_files.c: configuration of its programs. */
-KVS_MUST_USE int node_write_files(const struct plan *plan, struct kvs_error *error);
+KVS_MUST_USE int
+node_write_files(const struct node *n, const struct plan *plan, struct kvs_error *error);
 
 /* node_end.c: asks all that is left in the node to end, and waits a moment for it. */
 void node_end(void);

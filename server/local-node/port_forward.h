@@ -11,4 +11,9 @@ int port_forward_main(int argc, char **argv);
 /* Passes each connection of the non-blocking `listener` on to `node`. */
 _Noreturn void port_forward_run(int listener, const struct sockaddr_in *node);
 
+/* The command `keelson run-registries DIR node|machine|beside`: one end of loopback.h. `beside` is
+ * the machine's end for a rootless cluster. Only returns, with an exit status, if it cannot listen.
+ */
+int port_forward_registries_main(int argc, char **argv);
+
 #endif

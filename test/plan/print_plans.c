@@ -22,6 +22,9 @@ static const char *plan_text(const struct plan_settings *settings)
     const struct plan plan = plan_make(settings);
     yyjson_mut_val *processes = jsonf("{}");
 
+    if (settings->is_local) {
+        json_merge(plan.addons, plan_managed_addons(settings));
+    }
     for (enum component_id id = 0; id < COMPONENT_COUNT; id++) {
         if (plan_find(&plan, id) != NULL) {
             json_set(processes, components[id].name, plan_find(&plan, id)->args);
@@ -36,12 +39,16 @@ static const char *local_text(unsigned store_nodes)
     struct plan_settings settings = equal_settings();
 
     settings.is_local = true;
+    settings.addons = jsonf("{\"ingress\":true}");
     settings.local = (struct plan_local){.dir = "/local",
                                          .bin = "/bin",
                                          .port = 6443,
                                          .store_port = 2379,
                                          .store_nodes = store_nodes,
                                          .has_containers = true,
+                                         .node_names = jsonf("[\"a\"]"),
+                                         .host_address = "192.0.2.1",
+                                         .registry = "localhost:5000",
                                          .is_first_node = true,
                                          .cgroup = "/a"};
     return plan_text(&settings);

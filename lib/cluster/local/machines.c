@@ -13,6 +13,7 @@
 #include "cluster/local/cgroups.h"
 #include "cluster/local/cluster.h"
 #include "cluster/local/dns_relay.h"
+#include "cluster/local/loopback.h"
 #include "cluster/local/rootless.h"
 #include "cluster/script/scratch.h"
 #include "kube/access/pki/identity.h"
@@ -178,6 +179,9 @@ int cluster_add_machines(struct cluster *c, struct kvs_error *error)
     err = machines_claim(c, error);
     if (err == 0) {
         err = resolvers_add_relay(c, error);
+    }
+    if (err == 0) {
+        err = loopback_add_part(c, error);
     }
     return err != 0 ? err : cluster_identify_machines(c, error);
 }

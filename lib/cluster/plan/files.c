@@ -177,7 +177,7 @@ static const char *containerd_config(const struct plan_settings *s)
         "cni_conf", plan_cni_conf(s->installed.has_private_cni),
         "default", preferred != NULL ? preferred : "runc",
         "handlers", handlers,
-        "registries", s->is_local ? "/etc/containerd/certs.d" : HOST_REGISTRIES));
+        "registries", s->is_local ? NODE_REGISTRIES ":/etc/containerd/certs.d" : HOST_REGISTRIES));
 }
 /* clang-format on */
 

@@ -14,6 +14,10 @@
 #define PLAN_PAUSE_IMAGE  "docker.io/keelson/pause:1"
 #define PLAN_DNS_IMAGE    "docker.io/keelson/kube-dns:1"
 #define PLAN_COREFILE     "coredns.yaml" /* among the add-ons */
+/* The names of the machine, in the pods and nodes of a local cluster. */
+#define PLAN_HOST_NAME       "host.keelson.internal"
+#define PLAN_HOST_ALIAS      "host.minikube.internal"
+#define PLAN_HOST_ANNOTATION "keelson.io/host-address" /* on the DNS pod */
 /* In the pki folder of a local cluster. */
 #define PLAN_LOCAL_ENCRYPTION "keelson-encryption.yaml"
 
@@ -31,10 +35,13 @@ struct plan_local {
     unsigned port;       /* of the API server; others follow it */
     unsigned store_port; /* likewise */
     unsigned store_nodes;
-    bool has_containers;       /* otherwise all nodes are simulated */
-    yyjson_mut_val *variables; /* the names of the KEELSON_* variables that are set */
-    const char *bind_address;  /* of the API server, besides loopback; NULL or "": none */
-    yyjson_mut_val *tls_sans;  /* further names in its certificate; may be NULL */
+    bool has_containers;        /* otherwise all nodes are simulated */
+    yyjson_mut_val *variables;  /* the names of the KEELSON_* variables that are set */
+    const char *bind_address;   /* of the API server, besides loopback; NULL or "": none */
+    yyjson_mut_val *tls_sans;   /* further names in its certificate; may be NULL */
+    yyjson_mut_val *node_names; /* that nodes with containers can have */
+    const char *host_address;   /* behind PLAN_HOST_NAME */
+    const char *registry;       /* that tools should push to; NULL: none */
     bool is_first_node;
     bool lacks_cgroups;
     const char *cgroup; /* of the node's pods */
@@ -138,6 +145,15 @@ const char *plan_cni_bin(bool is_private);
 const char *plan_cni_conf(bool is_private);
 /* addons.c: whether the setting `addons` has this one on. */
 bool plan_has_addon(yyjson_mut_val *addons, const char *name);
+/* addons.c: false, after printing why, if one is on that a local cluster cannot have. */
+bool plan_check_local_addons(yyjson_mut_val *addons);
+/* addons.c: like `plan.addons`, for those that each start of a local cluster applies or removes. */
+yyjson_mut_val *plan_managed_addons(const struct plan_settings *s);
+/* addons.c: a pod's `affinity`, in JSON, that keeps it off simulated nodes. */
+const char *plan_affinity_for_containers(const struct plan_settings *s);
+/* addons.c: the Corefile with the machine's names at `address`, except for a name that the user
+ * has configured in another way. */
+const char *plan_corefile_with_host(const char *corefile, const char *address);
 /* files.c: the name that nodes expect in an API server's certificate after so many restores.
  * Servers from before the last one lack it. */
 const char *plan_server_name(long long restores);
