@@ -17,9 +17,11 @@
 #include "cluster/installed/state/disks.h"
 #include "envtest_server.h"
 #include "host/cmd.h"
+#include "local-node/local_addons.h"
 #include "local-node/no_cgroups.h"
 #include "local-node/node.h"
 #include "local-node/node_config.h"
+#include "local-node/node_images.h"
 #include "local-node/port_forward.h"
 #include "subcommand.h"
 
@@ -96,6 +98,15 @@ int main(int argc, char **argv)
     }
     if (strcmp(first, "run-port") == 0) {
         return port_forward_main(argc - 2, argv + 2);
+    }
+    if (strcmp(first, "run-registries") == 0) {
+        return port_forward_registries_main(argc - 2, argv + 2);
+    }
+    if (strcmp(first, "run-images") == 0) {
+        return node_images_main(argc - 2, argv + 2);
+    }
+    if (strcmp(first, "run-addons") == 0) {
+        return local_addons_main(argc - 2, argv + 2);
     }
     if (strcmp(first, "run-envtest") == 0) {
         return envtest_server_main(argc - 1, argv + 1);

@@ -10,6 +10,7 @@ struct start_given {
     const char *from;
     const char *bind_address;
     struct flag_list tls_sans;
+    struct flag_list registries;
     struct flag_list enable;
     struct flag_list disable;
 };
@@ -28,6 +29,9 @@ extern struct start_given start_given;
      "it; 127.0.0.1 removes it"},                                                                  \
     {NULL, "tls-san", FLAG_LIST, &start_given.tls_sans, "NAME",                                    \
      "add a name or an address to the API server's certificate. Repeatable. Later starts keep it"},\
+    {NULL, "registry", FLAG_LIST, &start_given.registries, "localhost:PORT",                       \
+     "nodes pull from this registry on the loopback of this machine. Repeatable. Later starts "    \
+     "keep it; none removes it"},                                                                  \
     {NULL, "enable", FLAG_LIST, &start_given.enable, "ADDON",                                      \
      "turn an add-on on, such as ingress. Repeatable. Later starts keep it"},                      \
     {NULL, "disable", FLAG_LIST, &start_given.disable, "ADDON", "turn an add-on off, likewise"}
@@ -35,7 +39,7 @@ extern struct start_given start_given;
 
 #define START_SHOWN                                                                                \
     "cluster config from nodes machines hollow name port store-port extra-config ports "           \
-    "emulated-version bind-address tls-san enable disable"
+    "emulated-version bind-address tls-san registry enable disable"
 
 /* Completes `c->options` from these flags and the file. False after printing what is wrong. */
 bool start_options_apply(struct cluster *c);

@@ -11,7 +11,7 @@ from space import Skip, equal
 BUILDER = """#!/bin/sh -e
 case "$1 $2" in
 "build --tag") cp "$4/image.tar" "$4/built"; echo "$3" >"${0%/*}/tag" ;;
-"save --output") test "$4" = "$(cat "${0%/*}/tag")"; cp "${0%/*}/built" "$3" ;;
+"save $(cat "${0%/*}/tag")") cat "${0%/*}/built" ;;
 *) exit 1 ;;
 esac
 """

@@ -227,13 +227,15 @@ void cluster_planned_args(struct part *p, const struct plan_process *process)
 struct plan_settings cluster_common_settings(const struct cluster *c)
 {
     const char *domain = json_str(c->saved.config, "clusterDomain");
+    struct plan_settings s = {.is_local = true,
+                              .pod_cidr = c->saved.fabric.pods,
+                              .service_cidr = fabric_services(c->saved.config),
+                              .domain = *domain != '\0' ? domain : PLAN_DOMAIN,
+                              .flags = extra_config_flags(&c->extra_config),
+                              .local = {.dir = c->dir, .bin = c->bin}};
 
-    return (struct plan_settings){.is_local = true,
-                                  .pod_cidr = c->saved.fabric.pods,
-                                  .service_cidr = fabric_services(c->saved.config),
-                                  .domain = *domain != '\0' ? domain : PLAN_DOMAIN,
-                                  .flags = extra_config_flags(&c->extra_config),
-                                  .local = {.dir = c->dir, .bin = c->bin}};
+    cluster_addon_settings(c, &s);
+    return s;
 }
 
 struct plan_settings cluster_plan_settings(const struct cluster *c)
@@ -326,6 +328,7 @@ static void cluster_add_parts(struct cluster *c, const struct plan *plan)
         }
         cluster_planned_args(p, process);
     }
+    cluster_add_addons(c, apiserver);
     if (c->options.machines == 0) {
         cluster_add_kubelet(c, apiserver);
     }

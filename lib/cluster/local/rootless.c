@@ -8,6 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster/local/host_address.h"
+#include "cluster/local/loopback.h"
 #include "cluster/local/ports.h"
 #include "cluster/local/roster.h"
 #include "cluster/script/address_text.h"
@@ -91,6 +93,8 @@ void rootless_run(const struct cluster *c)
     add(a, "--hollow=%u", o->hollow);
     add(a, "--port=%u", o->port);
     add(a, "--store-port=%u", o->store_port);
+    host_address_note(c);
+    loopback_start_beside(c);
     /* Not as an argument, which other users can read. */
     (void)setenv(ROOTLESS_CONFIG, json_text(c->saved.config), 1);
     for (size_t i = 0; i < c->extra_config.n; i++) {
