@@ -231,6 +231,9 @@ crowd: build ## start 100 clusters without containers at once, and ten with; fiv
 postgres: dev ## check that PostgreSQL in a StatefulSet keeps its rows through crashes and restarts (root)
 	@test/pods/postgres --bin $(BUILD)/dev/bin
 
+tilt: dev ## follow the manual's example for Tilt: an edit must appear behind an Ingress (root; Docker and docker-registry)
+	@$(WITH_PEERS) test/keelson/tilt --bin $(BUILD)/dev/bin
+
 node-kills: dev ## run a node under rollouts, kills and outages (root; slow)
 	@test/node/faults --bin $(BUILD)/dev/bin
 

@@ -57,6 +57,7 @@ NIGHTLY = (
     Check("node-kills", "node-kills", 15, "test/node"),
     Check("crowd", "crowd", 8, "test/keelson"),
     Check("postgres", "postgres", 3, "test/pods"),
+    Check("tilt", "tilt", 3, "test/keelson"),
     Check("console-test", "console-test", 10, "test/console"),
     Check("vm", "vm", 120, "test/node"),
     Check("ipvs", "ipvs", 15, "test/proxy"),
