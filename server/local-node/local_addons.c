@@ -8,6 +8,7 @@
 
 #define SYSTEM     "/api/v1/namespaces/kube-system"
 #define RBAC       "/apis/rbac.authorization.k8s.io/v1"
+#define BINDING    RBAC "/clusterrolebindings/system:coredns"
 #define COREFILE   SYSTEM "/configmaps/coredns"
 #define DEPLOYMENT "/apis/apps/v1/namespaces/kube-system/deployments/coredns"
 
@@ -18,13 +19,13 @@ static bool is_absent(const struct api_response *r, const char *path)
     return r->code == 404 || fail("cannot read %s: %s", path, r->message);
 }
 
-/* An object that the user has made in place of ours stays. */
-static bool remove_own(struct api *api, const char *path)
+/* An object that the user has made in place of ours stays. `witness` shows who has made it. */
+static bool remove_own(struct api *api, const char *path, const char *witness)
 {
-    struct api_response r = api_get(api, path);
+    struct api_response r = api_get(api, witness);
 
     if (!r.ok) {
-        return is_absent(&r, path);
+        return is_absent(&r, witness);
     }
     return kube_json_list_find(json_find(r.body, "metadata.managedFields"), "manager",
                                view_str("kube-apiserver")) == NULL ||
@@ -34,17 +35,21 @@ static bool remove_own(struct api *api, const char *path)
 /* As on an installed cluster, the Corefile stays. */
 static bool remove_disabled(struct api *api, const struct plan_settings *s)
 {
-    static const char *const objects[][2] = {
+    static const char *const objects[][3] = {
         {"storage", "/apis/storage.k8s.io/v1/storageclasses/standard"},
         {"dns", DEPLOYMENT},
         {"dns", SYSTEM "/services/kube-dns"},
-        {"dns", SYSTEM "/serviceaccounts/coredns"},
-        {"dns", RBAC "/clusterrolebindings/system:coredns"},
+        /* It has no fields, and so no manager. */
+        {"dns", SYSTEM "/serviceaccounts/coredns", BINDING},
+        {"dns", BINDING},
         {"dns", RBAC "/clusterroles/system:coredns"}};
     bool ok = true;
 
     for (size_t i = 0; ok && i < ARRAY_LEN(objects); i++) {
-        ok = plan_has_addon(s->addons, objects[i][0]) || remove_own(api, objects[i][1]);
+        const char *const *row = objects[i];
+
+        ok = plan_has_addon(s->addons, row[0]) ||
+             remove_own(api, row[1], row[2] != NULL ? row[2] : row[1]);
     }
     return ok;
 }

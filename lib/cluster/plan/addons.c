@@ -112,7 +112,7 @@ static void add_local(const struct plan_settings *s, yyjson_mut_val *addons)
 static void add_traefik(const struct plan_settings *s, yyjson_mut_val *addons)
 {
     /* It needs an image from a registry, and a local cluster starts without one. */
-    bool ingress = s->is_local ? kube_json_get_bool(s->addons, "ingress")
+    bool ingress = s->is_local ? yyjson_mut_is_true(kube_json_get(s->addons, "ingress"))
                                : plan_has_addon(s->addons, "ingress");
     bool gateway = plan_has_addon(s->addons, "gateway");
 
