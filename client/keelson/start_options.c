@@ -145,24 +145,6 @@ static bool add_flags(yyjson_mut_val *given, const struct cluster *c)
     return settings_add_flags(given, &flags, c->saved.config);
 }
 
-/* After the file's setting has been checked. */
-static bool take_registries(yyjson_mut_val *config, const struct cluster *c)
-{
-    yyjson_mut_val *from =
-        yyjson_mut_obj_get(config, "registries") != NULL ? config : c->saved.config;
-    yyjson_mut_val *registries = jsonf("{}");
-
-    if (start_given.registries.n == 0) {
-        return true;
-    }
-    json_merge(registries, json_find(from, "registries"));
-    if (!loopback_replace(registries, &start_given.registries)) {
-        return false;
-    }
-    json_set(config, "registries", registries);
-    return true;
-}
-
 static bool take_bind_address(yyjson_mut_val *config)
 {
     const char *address = start_given.bind_address;
@@ -193,7 +175,7 @@ bool start_options_apply(struct cluster *c)
     }
     local_given.options.replaces_flags = all_flags != NULL;
     local_given.options.config = config;
-    if (!ok || !take_bind_address(config) || !take_registries(config, c) ||
+    if (!ok || !take_bind_address(config) || !loopback_check(&local_given.options.registries) ||
         !plan_check_local_addons(json_find(config, "addons")) || !local_flags_check()) {
         return false;
     }

@@ -10,7 +10,6 @@ struct start_given {
     const char *from;
     const char *bind_address;
     struct flag_list tls_sans;
-    struct flag_list registries;
     struct flag_list enable;
     struct flag_list disable;
 };
@@ -29,7 +28,7 @@ extern struct start_given start_given;
      "it; 127.0.0.1 removes it"},                                                                  \
     {NULL, "tls-san", FLAG_LIST, &start_given.tls_sans, "NAME",                                    \
      "add a name or an address to the API server's certificate. Repeatable. Later starts keep it"},\
-    {NULL, "registry", FLAG_LIST, &start_given.registries, "localhost:PORT",                       \
+    {NULL, "registry", FLAG_LIST, &local_given.options.registries, "localhost:PORT",               \
      "nodes pull from this registry on the loopback of this machine. Repeatable. Later starts "    \
      "keep it; none removes it"},                                                                  \
     {NULL, "enable", FLAG_LIST, &start_given.enable, "ADDON",                                      \

@@ -42,6 +42,7 @@ struct cluster_options {
     bool replaces_flags;           /* those that are saved no longer count */
     struct flag_list ports;        /* ports.h */
     bool is_throwaway;             /* throwaway.h */
+    struct flag_list registries;   /* loopback.h */
     yyjson_mut_val *config;        /* changes to cluster_saved.config; may be NULL */
 };
 

@@ -111,23 +111,44 @@ static yyjson_mut_val *plain_mirror(const char *name)
     return jsonf("{\"endpoint\":[%s]}", text_quoted(textf("http://%s", name)));
 }
 
-bool loopback_replace(yyjson_mut_val *registries, const struct flag_list *names)
+static yyjson_mut_val *given_names(const struct flag_list *names)
 {
-    yyjson_mut_val *mirrors = jsonf("{}");
+    yyjson_mut_val *all = jsonf("[]");
     struct kvs_view item;
 
     for (size_t i = 0; i < names->n; i++) {
         for (const char *at = names->items[i]; view_next_item(&at, &item);) {
-            const char *name = text_of(item);
-
-            if (address_of(name, 0) != NULL) {
-                json_set(mirrors, name, plain_mirror(name));
-            } else if (!text_is(name, "none")) {
-                return fail("--registry %s: expected a port on loopback, such as localhost:5000; "
-                            "other registries go into the setting registries of --config",
-                            text_quoted(name));
+            if (!view_equal_str(item, "none")) {
+                json_push(all, text_of(item));
             }
         }
+    }
+    return all;
+}
+
+bool loopback_check(const struct flag_list *names)
+{
+    JSON_EACH(name, given_names(names)) {
+        if (address_of(json_str(name, ""), 0) == NULL) {
+            return fail("--registry %s: expected a port on loopback, such as localhost:5000; "
+                        "other registries go into the setting registries of --config",
+                        json_text(name));
+        }
+    }
+    return true;
+}
+
+void loopback_replace(yyjson_mut_val *config, const struct flag_list *names)
+{
+    yyjson_mut_val *registries = jsonf("{}");
+    yyjson_mut_val *mirrors = jsonf("{}");
+
+    if (names->n == 0) {
+        return;
+    }
+    json_merge(registries, json_find(config, "registries"));
+    JSON_EACH(name, given_names(names)) {
+        json_set(mirrors, json_str(name, ""), plain_mirror(json_str(name, "")));
     }
     JSON_EACH_KEY(key, json_find(registries, "mirrors")) {
         yyjson_mut_val *mirror = yyjson_mut_obj_iter_get_val(key);
@@ -139,7 +160,7 @@ bool loopback_replace(yyjson_mut_val *registries, const struct flag_list *names)
         }
     }
     json_set(registries, "mirrors", mirrors);
-    return true;
+    json_set(config, "registries", registries);
 }
 
 static size_t count_addresses(const struct cluster *c)
@@ -173,6 +194,7 @@ void loopback_start_beside(const struct cluster *c)
     }
     /* Whoever waits for the start reads the standard output to its end. */
     (void)dup2(STDERR_FILENO, STDOUT_FILENO);
+    (void)close(c->record);
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent) {
         (void)execv(program, (char *const *)ARGS(program, "run-registries", c->dir, "beside"));
     }

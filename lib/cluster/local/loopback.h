@@ -23,8 +23,11 @@ const char *loopback_socket(const struct cluster *c, size_t index);
 /* The first registry whose own name is on loopback, such as "localhost:5000"; NULL: none. */
 const char *loopback_announced(yyjson_mut_val *registries);
 
-/* --registry: makes `names` mirrors of themselves with plain HTTP, in place of earlier ones. */
-bool loopback_replace(yyjson_mut_val *registries, const struct flag_list *names);
+/* Are these values of --registry valid? */
+bool loopback_check(const struct flag_list *names);
+/* If there are any, makes them mirrors of themselves with plain HTTP, in place of earlier ones.
+ * `config` is that of cluster_saved. */
+void loopback_replace(yyjson_mut_val *config, const struct flag_list *names);
 
 /* Adds the machine's end as a part, if it is needed and the cluster is not rootless. KVS_E_INVALID,
  * in words in `error`. */

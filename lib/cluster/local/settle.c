@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/path.h"
 #include "cluster/local/cluster.h"
+#include "cluster/local/loopback.h"
 #include "cluster/local/port_choice.h"
 #include "cluster/script/capable.h"
 #include "kube/object/text/names.h"
@@ -116,6 +117,7 @@ yyjson_mut_val *cluster_changed_config(const struct cluster *c)
     json_merge(addons, json_find(config, "addons"));
     json_merge(addons, json_find(c->options.config, "addons"));
     json_merge(config, c->options.config);
+    loopback_replace(config, &c->options.registries);
     json_set(config, "addons", yyjson_mut_obj_size(addons) > 0 ? addons : NULL);
     return config;
 }
