@@ -19,6 +19,7 @@ TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 sys.path.append(f"{TESTS}/mixed")
 
 import real_node  # noqa: E402
+from harness import runtimes  # noqa: E402
 from harness.files import write_file  # noqa: E402
 from harness.kube import Session  # noqa: E402
 from harness.kubectl import Kubectl  # noqa: E402
@@ -164,11 +165,20 @@ class Started:
     def logs(self) -> str:
         return self.keelson("logs", "--raw", check=False)
 
+    def _load(self, archive: str) -> None:
+        """The `ctr` that stands in for another runtime can only import, and `keelson image load` also exports."""
+        runtime = os.environ.get("KEELSON_RUNTIME")
+        if not runtime or runtimes.name_of(runtime) == "containerd":
+            self.keelson("image", "load", archive)
+            return
+        for node in self.nodes:
+            self.keelson("ssh", node, "--", "ctr", "images", "import", archive)
+
     def __enter__(self) -> "Started":
         try:
             self.start()
             for archive in self.images:
-                self.keelson("image", "load", archive)
+                self._load(archive)
         except BaseException:
             print(self.logs()[-6000:])
             self.keelson("delete", check=False)
