@@ -137,11 +137,27 @@ static void add_missing_of_users(char *ret_missing, size_t size)
     }
 }
 
+bool capable_is_in_image(void)
+{
+    return access("/etc/keelson-image", F_OK) == 0;
+}
+
+/* An engine mounts /proc/sys read-only in every other container. */
+static bool is_privileged_root(void)
+{
+    return geteuid() == 0 && may_make_namespaces() &&
+           access("/proc/sys/net/ipv4/ip_forward", W_OK) == 0;
+}
+
 bool capable_of_containers(char *ret_missing, size_t size)
 {
     bool is_user = geteuid() != 0;
 
     ret_missing[0] = '\0';
+    if (capable_is_in_image() && !is_privileged_root()) { /* nothing can be installed there */
+        add_missing(ret_missing, size, "this image to run as root and with --privileged");
+        return false;
+    }
     for (size_t i = 0; i < ARRAY_LEN(needs); i++) {
         if (!run_exists(needs[i].program)) {
             add_missing(ret_missing, size, needs[i].package);

@@ -25,4 +25,7 @@ const char *capable_plugins(void);
 /* Does the kernel accept the OOM score that a container runtime gives to sandboxes? */
 bool capable_of_lower_scores(void);
 
+/* Is this a container of Keelson's own image? */
+bool capable_is_in_image(void);
+
 #endif
