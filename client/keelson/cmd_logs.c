@@ -194,7 +194,7 @@ static void logs_print(struct logs *l, size_t skip, bool all)
         }
         if (skip > 0) {
             skip--;
-        } else {
+        } else if (!l->wanted->only_problems || !log_line_is_routine(source->file.line)) {
             (void)fwrite(text.data, 1, text.len, stdout);
         }
         log_file_take(&source->file);

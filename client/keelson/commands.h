@@ -32,6 +32,7 @@ struct logs_wanted {
     int last;                 /* so many lines, LOGS_ALL */
     bool follow;
     bool raw; /* as they were written */
+    bool only_problems;
 };
 
 /* cmd_logs.c */

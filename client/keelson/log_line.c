@@ -192,6 +192,19 @@ static bool add_logfmt(struct buf *to, struct kvs_view line)
     return true;
 }
 
+bool log_line_is_routine(struct kvs_view line)
+{
+    struct kvs_view level = {0};
+    struct kvs_view time;
+
+    if (view_starts_with(line, "{")) {
+        level = quoted_after(line, "\"level\":\"");
+    } else if (take(&line, "time=", &time)) {
+        (void)take(&line, "level=", &level);
+    }
+    return view_equal(level, view_str("info")) || view_equal(level, view_str("debug"));
+}
+
 /* --- the line --------------------------------------------------------------------------------- */
 
 /* In UTF-8, those from 0x80 to 0x9f have the byte 0xc2 before them. */

@@ -7,6 +7,7 @@
 #ifndef KEELSON_LOG_LINE_H
 #define KEELSON_LOG_LINE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/buf.h"
@@ -15,6 +16,9 @@
 
 /* When it was written, in nanoseconds since 1970. LOG_LINE_NO_TIME: it does not say. */
 int64_t log_line_time(struct kvs_view line);
+
+/* Is its level info or below? A line without a level may be a crash's, and is not. */
+bool log_line_is_routine(struct kvs_view line);
 
 /* Appends it with its newline, `time_ns` in local time. `part` is who wrote it. Control characters,
  * which terminals would obey, are written as \n or \x1b. */
