@@ -9,12 +9,14 @@
 #include "commands.h"
 #include "host/cmd.h"
 #include "local_flags.h"
+#include "outside_kubeconfig.h"
 
 enum { FOLLOW_LINES = 20, SERVICE_WAIT_S = 20 };
 
 static struct {
     const char *const *rest; /* what follows "--"; NULL: there is no "--" */
     const char *namespace;
+    const char *server;
     unsigned wait_s;
     bool url;
 } given = {.namespace = "default", .wait_s = SERVICE_WAIT_S};
@@ -134,14 +136,28 @@ static int run_kubeconfig(const char *const *words, size_t n_words)
 
     (void)words;
     (void)n_words;
-    return c != NULL ? cmd_kubeconfig(c, local_given.merge) : status;
+    if (c == NULL) {
+        return status;
+    }
+    if (given.server != NULL && local_given.merge) {
+        (void)fail("--server cannot be combined with --merge");
+        return SUBCOMMAND_USAGE;
+    }
+    return given.server != NULL ? outside_kubeconfig_print(c, given.server)
+                                : cmd_kubeconfig(c, local_given.merge);
 }
+
+static const struct flag kubeconfig_flags[] = {
+    LOCAL_FLAGS,
+    {NULL, "server", FLAG_STRING, &given.server, "ADDRESS",
+     "print it for this URL or HOST:PORT, such as a container's published port"},
+};
 
 static const struct subcommand kubeconfig = {
     .name = "kubeconfig",
     .summary = "print the administrator's kubeconfig",
     .description = "Prints the administrator's kubeconfig, or merges it into your own.",
-    SHOWING("dir cluster merge"),
+    LOCAL_SHOWING(kubeconfig_flags, "dir cluster merge server"),
     .run = run_kubeconfig};
 
 static int run_env(const char *const *words, size_t n_words)
@@ -328,5 +344,7 @@ const struct subcommand *const local_commands[] = {
     &service,
     &dashboard_command,
     &envtest_command,
+    &serve_command,
+    &ready_command,
     NULL,
 };
