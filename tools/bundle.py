@@ -83,7 +83,8 @@ class Bundle:
                 for name, version, licence in re.findall(r"^== (\S+) (\S+) \((.+)\)$", file.read(), re.M):
                     self.parts[f"npm {name} {version}"] = {"name": name, "version": version, "source": "npm", "license": licence}
 
-    def _take(self, path: str, target: str) -> str:
+    def take(self, path: str, target: str) -> str:
+        """Copies a file of a Debian package to `target` in the tree."""
         copy(self.root.path + path, f"{self.prefix}/{target}")
         self.record_package(self.root.owner(path))
         return f"{self.prefix}/{target}"
@@ -111,7 +112,7 @@ class Bundle:
         for path in {*elf.libraries(programs, self.root.path), *implied}:
             # Programs of release 0.3 search /usr/lib/keelson with the system's loader, so they must not find a glibc there.
             folder = f"{self.name}/glibc" if self.root.owner(path) == "libc6" else self.name
-            self._take(path, f"lib/{folder}/{os.path.basename(path)}")
+            self.take(path, f"lib/{folder}/{os.path.basename(path)}")
 
     def bind_programs(self, build: str) -> None:
         """Makes them use the tree's libraries and loader. They cannot be stripped afterwards."""

@@ -29,7 +29,7 @@ class Root:
         return self._owners[real]
 
     def program(self, name: str) -> str:
-        for path in f"/usr/bin/{name}", f"/usr/sbin/{name}":
+        for path in f"/usr/bin/{name}", f"/usr/sbin/{name}", f"/bin/{name}":
             if os.path.exists(self.path + path):
                 return path
         raise SystemExit(f"{name} is not in {self.path}/usr/bin or /usr/sbin; run tools/deps")
