@@ -397,7 +397,8 @@ need-debian-12:
 
 # Downloaded each time, for the security updates of what is bundled.
 sysroot-%:
-	@tools/debian-unpack $(BUILD)/$@ bookworm $* $$(tools/deps --libraries) libc6-dev libcmocka-dev libseccomp2 tzdata
+	@tools/debian-unpack $(BUILD)/$@ bookworm $* $$(tools/deps --libraries) libc6-dev libcmocka-dev libseccomp2 tzdata \
+		busybox-static iproute2 iptables netbase ca-certificates
 
 cross: need-debian-12 need-deps-cross sysroot-$(FOREIGN)
 	@$(call configure,cross)
@@ -409,6 +410,22 @@ cross-test: cross console ## run the unit tests and a cluster of the arm64 build
 
 dist-test: need-deps ## install what make dist built on fresh Debian 11, 12 and 13 machines, and run pods; ONLY="archive 11" (root)
 	@test/install/dist $(BUILD)/dist $(ONLY)
+
+# Debian 12's Docker cannot start a privileged container on a machine whose root lacks a capability, so Debian 13's is unpacked.
+WITH_DOCKER = PATH="$(abspath $(BUILD))/docker/usr/sbin:$(abspath $(BUILD))/docker/usr/bin:$$PATH"
+
+image-test: need-deps $(BUILD)/docker test/install/testcontainers/node_modules/.package-lock.json ## run the image in Docker, Podman and Testcontainers, and the GitHub Action's steps; ONLY (root)
+	@$(call configure,quick)
+	@cmake --build --preset quick --target programs combined -j $(JOBS)
+	@$(WITH_DOCKER) test/install/image --modules test/install/testcontainers/node_modules $(BUILD)/quick $(ONLY)
+	@$(if $(ONLY),,$(WITH_DOCKER) test/install/image --vm $(BUILD)/quick docker.real_pods podman.real_pods_read_only_in_host_cgroups)
+	@$(if $(ONLY),,$(WITH_PEERS) test/install/action $(BUILD)/quick)
+
+$(BUILD)/docker:
+	@tools/debian-unpack $@ trixie only docker.io docker-cli
+
+test/install/testcontainers/node_modules/.package-lock.json: test/install/testcontainers/package-lock.json
+	@cd $(<D) && npm ci --ignore-scripts --prefer-offline --loglevel=error
 
 ARCHIVE ?= $(BUILD)/dist/keelson-*-linux-arm64.tar.gz
 

@@ -59,6 +59,7 @@ NIGHTLY = (
     Check("postgres", "postgres", 3, "test/pods"),
     Check("tilt", "tilt", 3, "test/keelson"),
     Check("console-test", "console-test", 10, "test/console"),
+    Check("image-test", "image-test", 15),
     Check("vm", "vm", 120, "test/node"),
     Check("ipvs", "ipvs", 15, "test/proxy"),
     Check("wireguard", "wireguard", 10, "test/proxy"),
