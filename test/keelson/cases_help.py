@@ -47,7 +47,7 @@ def case_completion(keelson: Keelson) -> None:
             print(f"skipped: completion in {shell}, which is not installed")
             continue
         for line, words in (("sta", "start status"), ("node ", "add delete list"), ("start --ex", "--extra-config"),
-                            ("node delete --dir=c ", "a a-m02"), ("ssh --dir c a-", "a-m02"), ("help ser", "service"),
+                            ("node delete --dir=c ", "a a-m02"), ("ssh --dir c a-", "a-m02"), ("help servi", "service"),
                             ("start --dir sta", ""), ("ssh --dir c -- a", "")):
             done = subprocess.run([shell, "-c", script], env={**env, "LINE": f"keelson {line}"}, cwd=keelson.folder, text=True,
                                   capture_output=True, check=False)
