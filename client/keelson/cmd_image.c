@@ -49,9 +49,12 @@ static bool load_archive(const struct cluster *c, int archive, const char *sourc
     return ok;
 }
 
-static int open_temporary(void)
+/* In a container, /tmp may be read-only, or an overlay without such files. */
+static int open_temporary(const struct cluster *c)
 {
-    return open("/tmp", O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+    int fd = open("/tmp", O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+
+    return fd >= 0 ? fd : open(c->dir, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
 }
 
 /* The node reads the start twice, so what comes through a pipe goes to a file first. */
@@ -63,7 +66,7 @@ static bool load_file(const struct cluster *c, const char *path)
     int to = from;
 
     if (from >= 0 && lseek(from, 0, SEEK_CUR) < 0) {
-        to = open_temporary();
+        to = open_temporary(c);
         while (to >= 0 && (len = read(from, bytes, sizeof bytes)) > 0) {
             if (file_write_all(to, view_make(bytes, (size_t)len)) != 0) {
                 (void)close(to);
@@ -91,7 +94,7 @@ static const char *with_tag(const char *name)
 static bool load_from(const struct cluster *c, const char *engine, const char *name)
 {
     const char *const *args = ARGS(engine, "save", with_tag(name));
-    int archive = open_temporary();
+    int archive = open_temporary(c);
     pid_t child = archive < 0 ? -1 : fork();
     int status = 1;
 

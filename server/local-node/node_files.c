@@ -1,9 +1,6 @@
 /* Configuration of a node's programs. */
-#include <sys/mount.h>
-
 #include "base/error.h"
 #include "cluster/installed/services/registries.h"
-#include "cluster/local/host_address.h"
 #include "cluster/script/files.h"
 #include "node.h"
 
@@ -66,31 +63,12 @@ static int write_registries(const struct node *n, const struct plan *plan, struc
                                        0600, error);
 }
 
-/* Mounted, not written: a copy in the node's /etc would hide the machine's file from later starts.
- */
-static int write_hosts(const struct node *n, struct kvs_error *error)
-{
-    static const char path[] = "/etc/hosts";
-    const char *text = textf("%s\n%s\t" PLAN_HOST_NAME " " PLAN_HOST_ALIAS "\n",
-                             text_of(files_read(path)), host_address(n->cluster));
-    int err = files_exists(path) ? 0 : files_put(path, view_str(""), 0644, error);
-
-    if (err == 0) {
-        err = files_put(NODE_HOSTS, view_str(text), 0644, error);
-    }
-    return err != 0 || mount(NODE_HOSTS, path, NULL, MS_BIND, NULL) == 0 ? err
-                                                                         : error_errno(error, path);
-}
-
 int node_write_files(const struct node *n, const struct plan *plan, struct kvs_error *error)
 {
     int err = cluster_write_files("", plan->files, error);
 
     if (err == 0) {
         err = write_registries(n, plan, error);
-    }
-    if (err == 0) {
-        err = write_hosts(n, error);
     }
     return err != 0 ? err : write_commands(error);
 }

@@ -19,6 +19,7 @@
 #include "base/file.h"
 #include "base/path.h"
 #include "base/text_file.h"
+#include "cluster/local/host_address.h"
 #include "cluster/local/node_warnings.h"
 #include "cluster/script/files.h"
 #include "kube/node/kubelet/pod/machine_files.h"
@@ -31,6 +32,7 @@ enum { COPY_MAX = 64 << 20 };
 
 /* Files that people and add-ons change in a node. They follow the machine's until then. */
 static const char *const copies[] = {"hosts", "subuid", "subgid", NULL};
+static const char *host_line; /* added to the machine's hosts */
 
 static struct mirror {
     const char *place;
@@ -138,7 +140,9 @@ static int follow_copy(const char *name, struct kvs_error *error)
     BUF(copied);
     int err;
 
-    if (!read_in(MACHINE_FILES_OF("/etc"), name, &theirs) ||
+    (void)read_in(MACHINE_FILES_OF("/etc"), name, &theirs);
+    buf_append_str(&theirs, text_is(name, "hosts") ? host_line : "");
+    if (theirs.len == 0 ||
         (read_in("/etc", name, &ours) &&
          (!read_in(COPIED, name, &copied) || !view_equal(buf_view(&ours), buf_view(&copied)) ||
           view_equal(buf_view(&ours), buf_view(&theirs))))) {
@@ -243,6 +247,7 @@ int node_mirror(const struct node *n, struct kvs_error *error)
 {
     int err = 0;
 
+    host_line = textf("\n%s\t" PLAN_HOST_NAME " " PLAN_HOST_ALIAS "\n", host_address(n->cluster));
     /* The links of one are made before the next, since the node's folder may be below it. */
     for (size_t i = 0; err == 0 && i < ARRAY_LEN(mirrors); i++) {
         struct mirror *m = &mirrors[i];

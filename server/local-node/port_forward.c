@@ -237,9 +237,13 @@ int port_forward_registries_main(int argc, char **argv)
     if (text_is(argv[1], "beside")) {
         await_own_cluster(&c);
     }
+    if (chdir(c.dir) != 0) {
+        (void)fail("%s: %s", c.dir, strerror(errno));
+        return 1;
+    }
     JSON_EACH(address, loopback_addresses(json_find(c.saved.config, "registries"))) {
-        if (n == LOOPBACK_MAX || !route_open(&routes[n], json_str(address, ""),
-                                             loopback_socket(&c, n), text_is(argv[1], "node"))) {
+        if (n == LOOPBACK_MAX || !route_open(&routes[n], json_str(address, ""), loopback_socket(n),
+                                             text_is(argv[1], "node"))) {
             return 1;
         }
         n++;

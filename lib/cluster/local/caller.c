@@ -25,7 +25,8 @@ static bool is_for_the_cluster(const char *name)
     return matches(name, ARGS("KEELSON_*", "HOLLOW_*", "PATH", "HOME", "USER", "LOGNAME"), 0) ||
            matches(name, ARGS("HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY"), FNM_CASEFOLD) ||
            /* These say where this machine keeps something. */
-           matches(name, ARGS("SSL_CERT_*", "OPENSSL_*", "TZDIR", "XTABLES_*"), 0) ||
+           matches(name, ARGS("SSL_CERT_*", "OPENSSL_*", "TZDIR", "XDG_STATE_HOME", "XTABLES_*"),
+                   0) ||
            /* These are for the loader, for emulators and for instrumented builds. */
            matches(name, ARGS("LD_*", "QEMU_*", "*SAN_OPTIONS", "LLVM_PROFILE_FILE"), 0);
 }

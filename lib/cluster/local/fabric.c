@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "cluster/local/claim.h"
 #include "cluster/local/cluster.h"
+#include "cluster/local/dns_relay.h"
 #include "cluster/script/run.h"
 
 enum { BATCH_MAX = 1024 };
@@ -65,12 +66,21 @@ static const char *fabric_nat_rules(const struct fabric *f, const char *insert)
                  (int)strlen(f->host) - 1, f->host, f->bridge);
 }
 
+/* A firewall that lets nodes reach the API server knows nothing of the relay's port. */
+static const char *
+fabric_relay_rule(const struct fabric *f, const char *insert, const char *protocol)
+{
+    return textf("%s INPUT -d %s/32 -i %s -p %s -m %s --dport " DNS_RELAY_PORT " -j ACCEPT\n",
+                 insert, f->host, f->bridge, protocol, protocol);
+}
+
 static const char *fabric_filter_rules(const struct fabric *f, const char *insert)
 {
     return textf("*filter\n%s FORWARD -o %s -j DROP\n"
                  "%s FORWARD -o %s -m conntrack --ctstate RELATED,ESTABLISHED,DNAT -j ACCEPT\n"
-                 "%s FORWARD -i %s -j ACCEPT\nCOMMIT\n",
-                 insert, f->bridge, insert, f->bridge, insert, f->bridge);
+                 "%s FORWARD -i %s -j ACCEPT\n%s%sCOMMIT\n",
+                 insert, f->bridge, insert, f->bridge, insert, f->bridge,
+                 fabric_relay_rule(f, insert, "udp"), fabric_relay_rule(f, insert, "tcp"));
 }
 
 /* A VPN that comes later may have a smaller MTU than the nodes. The kernel may lack this target. */
@@ -230,8 +240,9 @@ static bool fabric_remove_link(const char *name)
  * their names. The bridge goes last, since the rest is found by it; routes go with it. */
 bool fabric_close(const struct fabric *f)
 {
-    bool ok =
-        fabric_remove_rules(f, "nat", "POSTROUTING") && fabric_remove_rules(f, "filter", "FORWARD");
+    bool ok = fabric_remove_rules(f, "nat", "POSTROUTING") &&
+              fabric_remove_rules(f, "filter", "FORWARD") &&
+              fabric_remove_rules(f, "filter", "INPUT");
 
     fabric_clamp(f, "-D");
     for (unsigned node = 1; node <= CLUSTER_MACHINES_MAX; node++) {

@@ -91,9 +91,9 @@ socklen_t loopback_address(const char *text, struct sockaddr_storage *ret_addres
     return sizeof six;
 }
 
-const char *loopback_socket(const struct cluster *c, size_t index)
+const char *loopback_socket(size_t index)
 {
-    return textf("%s/machines/.registry-%zu", c->dir, index + 1);
+    return textf("machines/.registry-%zu", index + 1);
 }
 
 const char *loopback_announced(yyjson_mut_val *registries)

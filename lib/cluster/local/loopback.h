@@ -18,8 +18,9 @@ enum { LOOPBACK_MAX = 16 };
 yyjson_mut_val *loopback_addresses(yyjson_mut_val *registries);
 /* Reads one of those. Returns its length. */
 socklen_t loopback_address(const char *text, struct sockaddr_storage *ret_address);
-/* The socket for the one at this index. */
-const char *loopback_socket(const struct cluster *c, size_t index);
+/* The socket for the one at this index. It is relative to the cluster's directory, whose path may
+ * be too long for a socket. */
+const char *loopback_socket(size_t index);
 /* The first registry whose own name is on loopback, such as "localhost:5000"; NULL: none. */
 const char *loopback_announced(yyjson_mut_val *registries);
 

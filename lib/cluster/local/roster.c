@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "base/checksum.h"
-#include "base/path.h"
 #include "cluster/local/cgroups.h"
 #include "cluster/local/kubeconfig.h"
 #include "cluster/script/deadline.h"
@@ -36,9 +35,11 @@ static bool is_private_folder(const char *path)
 /* NULL if there is none. It depends on no variable, since a CI job's HOME may go with the job. */
 static const char *records_folder(void)
 {
-    const char *own = textf("/tmp/keelson-%u", (unsigned)geteuid());
+    const char *outside = getenv("ROOTLESSKIT_PARENT_EUID");
+    unsigned long user = outside != NULL ? strtoul(outside, NULL, 10) : geteuid();
+    const char *own = textf("/tmp/keelson-%lu", user);
 
-    if (geteuid() == 0 && is_private_folder("/run/keelson-local")) {
+    if (user == 0 && is_private_folder("/run/keelson-local")) {
         return "/run/keelson-local";
     }
     return is_private_folder(own) ? own : NULL;
@@ -47,22 +48,16 @@ static const char *records_folder(void)
 /* Users in containers often have no home that they can write to. */
 static const char *state_folder(void)
 {
-    static char found[CLUSTER_PATH_MAX]; /* caller_forget removes the variable */
     const char *state = getenv("XDG_STATE_HOME");
     const char *home = getenv("HOME");
 
-    if (found[0] != '\0') {
-        return found;
-    }
     if (state != NULL && *state == '/') {
-        (void)path_format(found, sizeof found, "%s/keelson", state);
-    } else if ((home != NULL && *home == '/' && access(home, W_OK) == 0) ||
-               records_folder() == NULL) {
-        (void)path_format(found, sizeof found, "%s/.local/state/keelson", home != NULL ? home : "");
-    } else {
-        (void)path_format(found, sizeof found, "%s/state", records_folder());
+        return textf("%s/keelson", state);
     }
-    return found;
+    if ((home != NULL && *home == '/' && access(home, W_OK) == 0) || records_folder() == NULL) {
+        return textf("%s/.local/state/keelson", home != NULL ? home : "");
+    }
+    return textf("%s/state", records_folder());
 }
 
 static const char *named_folder(void)

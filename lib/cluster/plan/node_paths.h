@@ -4,7 +4,6 @@
 
 #define NODE_CONTAINERD "/var/lib/containerd/config.toml"
 #define NODE_REGISTRIES "/run/keelson/registries" /* from the setting `registries` */
-#define NODE_HOSTS      "/run/keelson/hosts"
 #define NODE_COMMANDS   "/run/keelson/bin"
 #define NODE_STATE      "/run/keelson/state" /* what runs, for `keelson status` */
 #define NODE_PINNED     "/run/keelson/pinned-images"
