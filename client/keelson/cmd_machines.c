@@ -95,6 +95,10 @@ int cmd_node_add(struct cluster *c)
     if (!begin_change(c)) {
         return 1;
     }
+    if (!c->saved.can_pause) { /* its supervisor runs no DNS relay for the new node */
+        (void)fail("an earlier release has started this cluster; stop it and start it again");
+        return 1;
+    }
     if (c->saved.machines == CLUSTER_MACHINES_MAX) {
         (void)fail("a local cluster has at most %d nodes that run containers",
                    CLUSTER_MACHINES_MAX);

@@ -1,5 +1,6 @@
 /* Certificates and keys: texts in memory, as kubeconfigs carry them, and files in any encoding. */
 #include <errno.h>
+#include <openssl/decoder.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <string.h>
@@ -71,6 +72,23 @@ bool tls_use_cert_text(SSL_CTX *ctx, const char *text)
     return pem_finish(ok);
 }
 
+/* OpenSSL 3.0 spends most of the time on finding decoders, and less if it is told the key's type.
+ */
+static EVP_PKEY *pem_read_ec_key(BIO *bio)
+{
+    EVP_PKEY *key = NULL;
+    OSSL_DECODER_CTX *decoder =
+        OSSL_DECODER_CTX_new_for_pkey(&key, "PEM", NULL, "EC", EVP_PKEY_KEYPAIR, NULL, NULL);
+
+    (void)ERR_set_mark();
+    if (decoder == NULL || OSSL_DECODER_from_bio(decoder, bio) != 1) {
+        (void)BIO_reset(bio);
+    }
+    (void)ERR_pop_to_mark();
+    OSSL_DECODER_CTX_free(decoder);
+    return key;
+}
+
 bool tls_use_key_text(SSL_CTX *ctx, const char *text)
 {
     static const char mark[] = "PRIVATE KEY-----";
@@ -83,7 +101,8 @@ bool tls_use_key_text(SSL_CTX *ctx, const char *text)
 
         /* OpenSSL takes longer to refuse another block than to read a key. */
         if (bio != NULL && memmem(block, (size_t)(text - block), mark, sizeof mark - 1) != NULL) {
-            key = PEM_read_bio_PrivateKey(bio, NULL, NULL, NULL);
+            key = pem_read_ec_key(bio);
+            key = key != NULL ? key : PEM_read_bio_PrivateKey(bio, NULL, NULL, NULL);
         }
         BIO_free(bio);
     }

@@ -97,6 +97,20 @@ static int check_file(const struct named_file *f, const char *cert_file, struct 
     return f->kind == NAMED_KUBECONFIG ? check_kubeconfig(f->path, error) : 0;
 }
 
+/* Several flags often name one kubeconfig, and checking it means loading its keys. */
+static bool is_checked_kubeconfig(const struct named_files *all, const struct named_file *f)
+{
+    for (size_t i = 0; f->kind == NAMED_KUBECONFIG && i < all->n; i++) {
+        const struct named_file *earlier = &all->items[i];
+
+        if (earlier->kind == f->kind && earlier->need == f->need &&
+            strcmp(earlier->path, f->path) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 int named_files_check(struct named_files *all,
                       const struct named_file *files,
                       size_t n,
@@ -107,7 +121,8 @@ int named_files_check(struct named_files *all,
         const struct named_file *f = &files[i];
         const struct named_file *cert = f->kind == NAMED_CERT_KEY ? &files[i - 1] : NULL;
 
-        if (is_given(f) && check_file(f, cert != NULL ? cert->path : NULL, error) != 0) {
+        if (is_given(f) && !is_checked_kubeconfig(all, f) &&
+            check_file(f, cert != NULL ? cert->path : NULL, error) != 0) {
             all->failed = f->setting;
             return KVS_E_INVALID;
         }

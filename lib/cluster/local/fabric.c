@@ -132,15 +132,23 @@ static void fabric_forward(void)
 
 /* --- the bridge ------------------------------------------------------------------------------- */
 
+/* Other networks may have these addresses. A default route matches every one, as do the halves of
+ * the address space that a VPN puts in its place. */
 static bool fabric_is_free(const struct fabric *f)
 {
-    const char *const routes[] = {"ip", "route", "show", "match", f->host, NULL};
-    const char *output;
+    const char *routes;
 
-    /* Other networks may have these addresses; a default route matches every one. */
-    return if_nametoindex(f->bridge) == 0 && run_quietly(routes, &output) &&
-           (output[0] == '\0' ||
-            (strncmp(output, "default", 7) == 0 && strstr(output, "\n1") == NULL));
+    if (if_nametoindex(f->bridge) != 0 ||
+        !run_quietly(ARGS("ip", "-oneline", "route", "show", "match", f->host), &routes)) {
+        return false;
+    }
+    for (const char *line; text_next_line(&routes, &line);) {
+        /* A route such as "unreachable 192.168.0.0/16" leads to no network. */
+        if (view_starts_with(view_str(line), "192.168.")) {
+            return false;
+        }
+    }
+    return true;
 }
 
 /* The alias tells people, and earlier releases, whose bridge it is. */

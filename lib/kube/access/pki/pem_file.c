@@ -1,5 +1,6 @@
 #include "kube/access/pki/pem_file.h"
 
+#include <openssl/decoder.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <string.h>
@@ -40,6 +41,21 @@ static const char *certs_parse(struct kvs_view text, X509 **ret_first)
     return has_any ? "the certificate is damaged" : "no certificate in PEM format";
 }
 
+/* OpenSSL 3.0 spends most of the time on finding decoders, and less if it is told the key's type.
+ */
+static EVP_PKEY *read_ec_key(BIO *bio)
+{
+    EVP_PKEY *key = NULL;
+    OSSL_DECODER_CTX *decoder =
+        OSSL_DECODER_CTX_new_for_pkey(&key, "PEM", NULL, "EC", EVP_PKEY_KEYPAIR, NULL, NULL);
+
+    if (decoder == NULL || OSSL_DECODER_from_bio(decoder, bio) != 1) {
+        (void)BIO_reset(bio);
+    }
+    OSSL_DECODER_CTX_free(decoder);
+    return key;
+}
+
 EVP_PKEY *pki_parse_key(struct kvs_view text)
 {
     static const char mark[] = "PRIVATE KEY-----";
@@ -52,7 +68,8 @@ EVP_PKEY *pki_parse_key(struct kvs_view text)
 
         /* OpenSSL takes longer to refuse another block than to read a key. */
         if (bio != NULL && memmem(from.data, from.len - text.len, mark, sizeof mark - 1) != NULL) {
-            key = PEM_read_bio_PrivateKey(bio, NULL, NULL, password);
+            key = read_ec_key(bio);
+            key = key != NULL ? key : PEM_read_bio_PrivateKey(bio, NULL, NULL, password);
         }
         BIO_free(bio);
     }
