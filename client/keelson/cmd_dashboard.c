@@ -3,27 +3,22 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "base/path.h"
-#include "cluster/plan/paths.h"
-#include "cluster/script/files.h"
 #include "dashboard/previews.h"
 #include "dashboard/site.h"
-#include "subcommand.h"
+#include "user_cluster.h"
 
 static struct dashboard dashboard;
 
 static struct {
-    struct cluster_options cluster;
     struct tls_options store_tls;
-    const char *kubeconfig;
     unsigned port;
     bool url;
 } given;
 
 static const struct flag flags[] = {
-    {NULL, "dir", FLAG_STRING, &given.cluster.dir, "DIR",
+    {NULL, "dir", FLAG_STRING, &local_given.options.dir, "DIR",
      "show the local cluster in this directory"},
-    {NULL, "kubeconfig", FLAG_STRING, &given.kubeconfig, "FILE",
+    {NULL, "kubeconfig", FLAG_STRING, &dashboard.upstream.files, "FILE",
      "the kubeconfig (default: that of --dir, $KUBECONFIG, that of the running local "
      "cluster, " HOST_ADMIN " or ~/.kube/config)"},
     {NULL, "context", FLAG_STRING, &dashboard.upstream.context, "NAME",
@@ -37,7 +32,7 @@ static const struct flag flags[] = {
     {NULL, "etcd-certfile", FLAG_STRING, &given.store_tls.cert_file, "FILE",
      "a client certificate for --etcd-servers"},
     {NULL, "etcd-keyfile", FLAG_STRING, &given.store_tls.key_file, "FILE", "its key"},
-    {NULL, "cluster", FLAG_STRING, &given.cluster.cluster, "NAME",
+    {NULL, "cluster", FLAG_STRING, &local_given.options.cluster, "NAME",
      "show the local cluster of this name"},
 };
 
@@ -53,42 +48,6 @@ static bool check_flags(void)
         return fail("--etcd-cafile, --etcd-certfile and --etcd-keyfile need --etcd-servers");
     }
     return given.port <= UINT16_MAX || fail("--port must be at most 65535");
-}
-
-static bool choose_cluster(struct cluster *c, struct upstream *u)
-{
-    static char path[PATH_MAX];
-    const char *variable = getenv("KUBECONFIG");
-    const char *home = getenv("HOME");
-    bool has_dir = given.cluster.dir != NULL || given.cluster.cluster != NULL;
-
-    u->files = given.kubeconfig;
-    if (u->files == NULL && !has_dir && variable != NULL && *variable != '\0') {
-        u->files = variable;
-    }
-    /* After `keelson env --dir`, only the kubeconfig's path names the directory. */
-    if (!has_dir && u->files != NULL && realpath(u->files, path) != NULL) {
-        *strrchr(path, '/') = '\0';
-        given.cluster.dir = files_exists(textf("%s/run/kube-apiserver.pid", path)) ? path : NULL;
-    }
-    if (!cluster_find(c, &given.cluster)) {
-        return false;
-    }
-    if (has_dir && cluster_pid(c) == 0) {
-        return fail("no cluster is running in %s; run keelson start", c->dir);
-    }
-    if (u->files != NULL) {
-        return true;
-    }
-    (void)path_format(path, sizeof path, "%s/.kube/config", home != NULL ? home : "");
-    u->files = path;
-    if (has_dir || u->context == NULL || !files_exists(path)) {
-        u->files = cluster_pid(c) != 0             ? c->kubeconfig
-                   : access(HOST_ADMIN, R_OK) == 0 ? HOST_ADMIN
-                                                   : path;
-    }
-    return files_exists(u->files) || fail("found no cluster; run keelson start, or pass "
-                                          "--kubeconfig. On a machine of keelson init, use sudo");
 }
 
 static void on_signal(void *ctx, int signum)
@@ -109,8 +68,8 @@ static int run_dashboard(const char *const *words, size_t n_words)
     }
     d->upstream.command = "dashboard";
     d->port = (uint16_t)given.port;
-    if (!choose_cluster(&d->site.cluster, &d->upstream) || !page_find(d, d->site.cluster.bin) ||
-        !upstream_load(&d->upstream) ||
+    if (!user_cluster_load_nearest(&d->upstream, &d->site.cluster) ||
+        !page_find(d, d->site.cluster.bin) ||
         !site_open(&d->site, &d->upstream.config.server, &given.store_tls) || !server_open(d) ||
         loop_signal(d->loop, SIGINT, on_signal, d->loop) != 0 ||
         loop_signal(d->loop, SIGTERM, on_signal, d->loop) != 0) {

@@ -69,6 +69,7 @@ static const struct flag flags[] = {
      "restore: go on although the history may lack changes"},
     {NULL, "timeout", FLAG_DURATION_MS, &restore.timeout_ms, "TIME",
      "restore: the limit of each wait, as for a terminating namespace (default: 2m)"},
+    USER_CLUSTER_FLAGS,
 };
 
 static const struct flag_letter letters[] = {{'n', "namespace"}, {'o', "output"},

@@ -95,6 +95,7 @@ static const struct flag flags[] = {
      "the least severity of a problem: warning, error (default) or critical"},
     {NULL, "keep", FLAG_BOOL, &given.keep, "",
      "leave the copy running, and print the path of its kubeconfig"},
+    USER_CLUSTER_FLAGS,
 };
 
 static const struct flag_letter letters[] = {
@@ -218,6 +219,8 @@ static bool check_usage(size_t n_names)
          "--cascade must be background, foreground or orphan"},
         {given.backup != NULL && (upstream.files != NULL || upstream.context != NULL),
          "--backup cannot be used with --kubeconfig or --context"},
+        {given.backup != NULL && user_cluster_is_named(),
+         "--backup cannot be used with --dir or --cluster"},
         {given.backup != NULL && (upstream.as != NULL || upstream.as_groups.n > 0),
          "--backup cannot be used with --as or --as-group"},
         {apply.creates && action != PREVIEW_REPLACE, "--create belongs to replace"},

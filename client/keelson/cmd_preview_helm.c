@@ -103,8 +103,8 @@ static const struct option {
 
 /* The flags of keelson preview that hold here too. */
 static const char *const shared[] = {
-    "namespace",       "kubeconfig", "context", "as",      "as-group",
-    "request-timeout", "output",     "accept",  "fail-on", "keep"};
+    "namespace", "kubeconfig", "context", "as",   "as-group", "request-timeout",
+    "output",    "accept",     "fail-on", "keep", "dir",      "cluster"};
 
 static const char *const verbs[] = {"upgrade", "install", "uninstall", NULL};
 

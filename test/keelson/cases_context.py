@@ -80,3 +80,20 @@ def case_start_merges(keelson):
         expect(config in said and f.read() == "clusters: [", said)
     write(f"{config}.lock", "")
     expect(f"{config}.lock" in keelson.run("kubeconfig", "--merge", "--dir", folder, status=1), "locked")
+
+
+def case_commands_choose_one_cluster(keelson):
+    """--cluster overrides $KUBECONFIG. Without either, a command says so if the default is not the local cluster."""
+    home = keelson.env["HOME"]
+    keelson.start(f"{home}/.keelson")
+    write(f"{home}/.kube/config", THEIRS.replace("work.example:6443", "127.0.0.1:1"))
+    write(f"{keelson.folder}/map.yaml", "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}")
+    for command in ["history"], ["preview", "apply", "-f", "map.yaml"]:
+        said = keelson.run(*command, "--cluster=default", KUBECONFIG=f"{home}/.kube/config")
+        expect("note:" not in said, said)
+        expect("no cluster is running" in keelson.run(*command, "--cluster=other", status=1), command)
+        expect("excludes" in keelson.run(*command, "--cluster=default", "--kubeconfig=a", status=1), command)
+    said = keelson.run("history", status=1)
+    expect(f"using {home}/.kube/config, although {home}/.keelson/kubeconfig" in said, said)
+    keelson.run("kubeconfig", "--merge")
+    expect("note:" not in keelson.run("history"), "both lead to the same cluster")
