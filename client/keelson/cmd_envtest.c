@@ -164,6 +164,20 @@ static bool envtest_knows_controllers(const char *list)
                 error.msg, text_joined(names, ", "));
 }
 
+/* Earlier releases accept them, too. */
+static void warn_of_start_options(void)
+{
+    const struct local_given *g = &local_given;
+
+    if (g->machines != NULL || g->store_nodes != NULL || g->port != NULL || g->store_port != NULL ||
+        g->emulated_version != NULL || g->options.name != NULL || g->options.ports.n > 0 ||
+        g->options.extra_config.n > 0) {
+        (void)fail(
+            "warning: of the options of keelson start, only --hollow has an effect here; the "
+            "test suite sets the API server's flags");
+    }
+}
+
 static int run_envtest(const char *const *words, size_t n_words)
 {
     int status;
@@ -177,6 +191,7 @@ static int run_envtest(const char *const *words, size_t n_words)
     if (c == NULL) {
         return status;
     }
+    warn_of_start_options();
     for (size_t i = 0; i < given_controllers.n; i++) {
         const char *item = given_controllers.items[i];
 

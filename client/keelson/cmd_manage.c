@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -76,6 +77,9 @@ int cmd_merge(const struct cluster *c, const char *file)
     }
     kubeconfig_context(c, name);
     (void)printf("Added the context %s to %s and made it the current one.\n", name, file);
+    if (kubeconfig_is_of_another(c, getenv("KUBECONFIG"))) {
+        (void)fail("note: KUBECONFIG still selects another local cluster in this shell; unset it");
+    }
     return 0;
 }
 

@@ -134,6 +134,11 @@ static int start_announce(struct launch *l)
 
 /* --- a cluster that runs already -------------------------------------------------------------- */
 
+static unsigned hollow_of(const struct cluster_saved *s)
+{
+    return s->has_hollow ? s->hollow : cluster_usual_hollow(s->machines);
+}
+
 static bool lists_differ(const struct flag_list *a, const struct flag_list *b)
 {
     yyjson_mut_val *items = jsonf("[]");
@@ -153,7 +158,7 @@ static yyjson_mut_val *start_changes(struct cluster *c)
 {
     const struct cluster_options o = c->options;
     const struct cluster_saved *s = &c->saved;
-    unsigned hollow = s->has_hollow ? s->hollow : cluster_usual_hollow(s->machines);
+    unsigned hollow = hollow_of(s);
     yyjson_mut_val *config = cluster_changed_config(c);
     yyjson_mut_val *changes = jsonf("[]");
 
@@ -212,7 +217,8 @@ static int start_again(struct cluster *c, const struct start_wanted *wanted, con
                    c->dir, text_joined(changes, ", "));
         return 1;
     }
-    (void)printf("The cluster is already running at https://127.0.0.1:%u.\n", c->saved.port);
+    (void)printf("The cluster is already running at https://127.0.0.1:%u%s.\n", c->saved.port,
+                 wanted->from != NULL ? ", so --from is not used" : "");
     return merge_into != NULL ? cmd_merge(c, merge_into) : 0;
 }
 
@@ -245,8 +251,31 @@ static bool start_copy(struct cluster *c, const struct start_wanted *wanted)
     return fail("--from creates a cluster, but %s has one; run keelson delete first", c->dir);
 }
 
+/* The scheduler would put pods on them until they count as lost. */
+static bool start_check_nodes(const struct cluster *c, const struct cluster_saved *before)
+{
+    const char *change =
+        c->options.machines < before->machines  ? textf("--machines %u", before->machines)
+        : c->options.hollow < hollow_of(before) ? textf("--hollow %u", hollow_of(before))
+        : before->name[0] != '\0' && !text_is(c->options.name, before->name)
+            ? textf("--name %s", before->name)
+            : NULL;
+
+    if (before->store_nodes == 0 || change == NULL) {
+        return true;
+    }
+    if (before->is_unfinished_copy) {
+        return fail("a copy needs all nodes of the saved cluster, which has %s", change);
+    }
+    (void)fail("warning: the last start had %s; remove the nodes that no longer run with kubectl "
+               "delete node",
+               change);
+    return true;
+}
+
 static bool start_settle(struct cluster *c)
 {
+    const struct cluster_saved before = c->saved;
     struct kvs_error error = {0};
     struct plan_settings settings;
 
@@ -256,7 +285,8 @@ static bool start_settle(struct cluster *c)
     if (cluster_settle(c, &error) != 0 || variables_restore(c, &error) != 0) {
         return fail("%s", error.msg);
     }
-    if (!extra_config_settle(c) || !extra_config_check(c) || !ports_settle(c) || !ports_check(c)) {
+    if (!start_check_nodes(c, &before) || !extra_config_settle(c) || !extra_config_check(c) ||
+        !ports_settle(c) || !ports_check(c)) {
         return false;
     }
     settings = cluster_plan_settings(c);

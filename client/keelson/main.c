@@ -18,6 +18,7 @@
 #include "envtest_server.h"
 #include "host/cmd.h"
 #include "local-node/local_addons.h"
+#include "local-node/local_resume.h"
 #include "local-node/no_cgroups.h"
 #include "local-node/node.h"
 #include "local-node/node_config.h"
@@ -107,6 +108,9 @@ int main(int argc, char **argv)
     }
     if (strcmp(first, "run-addons") == 0) {
         return local_addons_main(argc - 2, argv + 2);
+    }
+    if (strcmp(first, "run-resume") == 0) {
+        return local_resume_main(argc - 2, argv + 2);
     }
     if (strcmp(first, "run-envtest") == 0) {
         return envtest_server_main(argc - 1, argv + 1);

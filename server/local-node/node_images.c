@@ -121,6 +121,17 @@ static bool runtime_drop_untagged(yyjson_mut_val *before)
     return ok;
 }
 
+/* A name of the image with this digest; NULL if there is none. */
+static const char *name_of(yyjson_mut_val *images, const char *digest)
+{
+    JSON_EACH_KEY(key, images) {
+        if (text_is(json_str(yyjson_mut_obj_iter_get_val(key), ""), digest)) {
+            return json_str(key, "");
+        }
+    }
+    return NULL;
+}
+
 /* --- following -------------------------------------------------------------------------------- */
 
 static bool follow(struct store *s, yyjson_mut_val *present)
@@ -174,7 +185,9 @@ static yyjson_mut_val *import_input(const struct store *s, const char *source)
         &output);
 
     if (!ok) {
-        (void)fail("cannot import %s: %s; is it a complete image archive?", source, output);
+        (void)fail("cannot import %s: %s; is it %s?", source, output,
+                   strstr(output, "filtered out") != NULL ? "built for this machine's architecture"
+                                                          : "a complete image archive");
         return NULL;
     }
     for (const char *line; text_next_line(&output, &line);) {
@@ -249,6 +262,35 @@ static bool load(struct store *s, yyjson_mut_val *before, const char *source, co
     return ok;
 }
 
+/* ctr gives an image its name before it finds that a layer is missing or damaged. New names of
+ * usable images stay, since the kubelet may have pulled them meanwhile. */
+static void undo_load(struct store *s, yyjson_mut_val *before)
+{
+    yyjson_mut_val *now = runtime_list();
+    const char *usable = "";
+
+    (void)run_quietly(ARGS(CTR_IMAGES, "check", "--quiet"), &usable);
+    JSON_EACH_KEY(key, now) {
+        const char *name = json_str(key, "");
+        const char *old = digest_of(before, name);
+
+        if (text_is(digest_of(now, name), old) ||
+            text_is(digest_of(now, name), digest_of(s->index, name)) ||
+            (*old == '\0' && strstr(textf("\n%s\n", usable), textf("\n%s\n", name)) != NULL)) {
+            continue;
+        }
+        if (name_of(now, old) != NULL) {
+            (void)run_checked(ARGS(CTR_IMAGES, "tag", "--force", name_of(now, old), name));
+        } else {
+            (void)runtime_remove(name);
+        }
+    }
+    now = runtime_list();
+    if (now != NULL) {
+        (void)follow(s, now);
+    }
+}
+
 static bool remove_image(struct store *s, yyjson_mut_val *present, const char *name)
 {
     if (kube_json_get(present, name) != NULL && !runtime_remove(name)) {
@@ -292,6 +334,9 @@ int node_images_main(int argc, char **argv)
     }
     if (text_is(argv[1], "load") && argc > 2) {
         ok = load(&s, before, argv[2], argv[3]);
+        if (!ok) {
+            undo_load(&s, before);
+        }
     } else if (text_is(argv[1], "remove") && argc > 2) {
         is_absent =
             kube_json_get(before, argv[2]) == NULL && kube_json_get(s.index, argv[2]) == NULL;

@@ -87,6 +87,7 @@ def case_configuration_file(keelson):
 
     for changes, reason in [({"tlsSAN": []}, "did you mean tlsSANs"), ({"local": {"machine": 1}}, "did you mean machines"),
                             ({"local": {"hollow": "many"}}, "invalid number"), ({"serviceCIDR": "fd00::/112"}, "only IPv4"),
+                            ({"podCIDR": "10.0.0.0/8"}, "overlaps podCIDR"),
                             ({"components": {"apiserver": {"secure-port": 1}}}, "sets --secure-port itself")]:
         expect(reason in start(status=1, **changes) and not os.path.exists(folder), reason)
     keelson.started.append(folder)

@@ -4,6 +4,7 @@ import stat
 
 import yaml
 from cases_delete import expect, write
+from harness.keelson import free_row
 
 THEIRS = """\
 # work
@@ -80,6 +81,32 @@ def case_start_merges(keelson):
         expect(config in said and f.read() == "clusters: [", said)
     write(f"{config}.lock", "")
     expect(f"{config}.lock" in keelson.run("kubeconfig", "--merge", "--dir", folder, status=1), "locked")
+
+
+def case_merging_again(keelson):
+    first, second = f"{keelson.folder}/first", f"{keelson.folder}/second"
+    config, other = f"{keelson.env['HOME']}/.kube/config", f"{keelson.folder}/other"
+    keelson.start(first)
+    own = read(f"{first}/kubeconfig")
+    keelson.start(second, "--merge", KUBECONFIG=f"{first}/kubeconfig")
+    expect(read(f"{first}/kubeconfig") == own, "the kubeconfig of another cluster is not the user's")
+
+    merged = read(config)
+    merged["contexts"][0]["context"]["namespace"] = "web"
+    write(config, yaml.safe_dump(merged))
+    for file in config, other:
+        keelson.run("kubeconfig", "--merge", "--dir", second, KUBECONFIG=file)
+    expect(read(config) == merged, "the user's namespace stays")
+
+    keelson.run("stop", "--dir", second)
+    keelson.run("start", "--dir", second, f"--port={free_row(2)}")
+    expect(read(config)["clusters"] == read(other)["clusters"] == read(f"{second}/kubeconfig")["clusters"], "both files follow")
+    write(f"{config}.lock", "")
+    os.utime(f"{config}.lock", (0, 0))
+    expect("keelson prune" in keelson.run("delete", "--dir", second) and not read(other)["contexts"], "one file is locked")
+    os.unlink(f"{config}.lock")
+    keelson.run("prune")
+    expect(not read(config)["contexts"], read(config))
 
 
 def case_commands_choose_one_cluster(keelson):

@@ -56,6 +56,26 @@ def case_copies_are_whole_and_independent(keelson):
     expect(not os.path.exists(first), "a copy is deleted whole")
 
 
+@needs_kubectl
+def case_a_copy_is_not_mistaken_for_the_original(keelson):
+    original, copy = f"{keelson.folder}/original", f"{keelson.folder}/copy"
+    port = f"--port={free_row(2)}"
+    keelson.start(original, port, "--hollow=3")
+    keelson.run("stop", "--dir", original)
+    keelson.run("save", "--dir", original, "saved")
+    keelson.started.append(copy)
+    for flag, had in ("--hollow=1", "--hollow 3"), ("--name=other", "--name minikube"):
+        expect(f"which has {had}" in keelson.run("start", "--dir", copy, "--from=saved", flag, status=1), flag)
+    keelson.run("start", "--dir", copy, "--from=saved", port)
+    expect("certificate" in keelson.run("history", f"--kubeconfig={original}/kubeconfig", status=1), "the original's kubeconfig")
+    ca = pathlib.Path(copy, "pki/ca.crt").read_text().strip()
+    wait_until(lambda: kubectl_of(copy)("get", "configmap/kube-root-ca.crt", r"-o=jsonpath={.data.ca\.crt}").strip() == ca,
+               STEP_S, "the copy's CA")
+    expect("--from is not used" in keelson.run("start", "--dir", copy, "--from=saved", "--unless-running"), "it runs")
+    keelson.run("stop", "--dir", copy)
+    expect("the last start had --hollow 3" in keelson.run("start", "--dir", copy, "--hollow=1"), "an ordinary start warns")
+
+
 def case_what_cannot_be_saved_or_copied(keelson):
     folder, copy, saved = f"{keelson.folder}/cluster", f"{keelson.folder}/copy", pathlib.Path(keelson.folder, "saved")
 

@@ -56,7 +56,7 @@ def case_what_start_refuses(keelson):
         ):
             said = keelson.run("start", "--dir", home, *args, status=1)
             expect(words in said, said)
-    said = keelson.run("start", "--dir", "a" * 100, status=1)
+    said = keelson.run("start", "--dir", "a" * 200, status=1)
     expect("too long" in said and "--dir" in said, said)
     expect(not os.path.exists(home), "something was made")
 

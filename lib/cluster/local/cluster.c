@@ -63,9 +63,10 @@ static bool cluster_find_dir(struct cluster *c)
             files_resolve(dir); /* the cluster may outlive the directory that it is reached from */
     }
     if (strlen(dir) > CLUSTER_DIR_MAX || strchr(dir, '\n') != NULL) {
-        return fail("the directory's path must be one line of at most %d bytes; choose another one "
-                    "with --dir",
-                    CLUSTER_DIR_MAX);
+        return fail("the directory's path %s; choose another one with --dir",
+                    strlen(dir) > CLUSTER_DIR_MAX
+                        ? textf("is too long (at most %d bytes)", CLUSTER_DIR_MAX)
+                        : "has a line break");
     }
     (void)path_format(c->dir, sizeof c->dir, "%s", dir);
     cluster_trim_dir(c->dir);

@@ -51,12 +51,19 @@ bool ending_stop(const struct cluster *c)
 bool ending_delete(const struct cluster *c)
 {
     struct kvs_error error = {0};
+    bool has_context;
 
-    if (!ending_stop(c) || !roster_leave(c->dir)) {
+    if (!ending_stop(c)) {
         return false;
     }
-    if (kubeconfig_forget(c, &error) != 0) {
-        (void)fail("cannot remove the cluster's context from your kubeconfig: %s", error.msg);
+    has_context = kubeconfig_forget(c, &error) != 0;
+    if (has_context) {
+        (void)fail("cannot remove the cluster's context from your kubeconfig: %s; keelson prune "
+                   "tries again",
+                   error.msg);
+    }
+    if (!roster_leave(c->dir, has_context)) {
+        return false;
     }
     return cluster_remove(c, &error) == 0 || fail("%s", error.msg);
 }

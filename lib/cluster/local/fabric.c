@@ -213,8 +213,8 @@ int fabric_open(struct fabric *f,
     *ret_claim = fabric_choose(f);
     if (*ret_claim < 0) {
         return error_set(error, KVS_E_UNAVAILABLE,
-                         "no free address range for nodes: all %d ranges in 192.168.0.0/16 have a "
-                         "cluster or a route",
+                         "no free address range for nodes: all %d ranges in " FABRIC_NODE_RANGES
+                         " have a cluster or a route",
                          FABRIC_NUMBERS);
     }
     fabric_configure(f, config);

@@ -22,6 +22,10 @@ enum {
     FABRIC_POD_NUMBERS = 10
 };
 
+/* Where the nodes of all clusters are, and their pods unless podCIDR is given. */
+#define FABRIC_NODE_RANGES "192.168.0.0/16"
+#define FABRIC_POD_RANGES  "10.244.0.0/14,10.248.0.0/14,10.252.0.0/15"
+
 struct fabric {
     unsigned number;
     unsigned pod_number;

@@ -91,7 +91,13 @@ config_add(struct kube_edit *e, yyjson_mut_val *root, const char *name, yyjson_m
                                                              kube_json_get_str(context, "user")),
                                          "user");
     yyjson_mut_val *fresh = yyjson_mut_obj(e->doc);
+    yyjson_mut_val *namespace =
+        json_find(kube_json_list_find(kube_json_get(root, "contexts"), "name", view_str(name)),
+                  "context.namespace");
 
+    if (namespace != NULL) {
+        edit_copy(e, fresh, "namespace", namespace);
+    }
     edit_text(e, fresh, "cluster", view_str(name));
     edit_text(e, fresh, "user", view_str(name));
     edit_default_text(e, root, "apiVersion", "v1");
@@ -236,8 +242,18 @@ static void lock_release(const struct lock *l)
 
 /* --- the user's ------------------------------------------------------------------------------- */
 
-/* As kubectl chooses: of the files in KUBECONFIG the first that exists, else the last. The
- * cluster's own does not count. */
+bool kubeconfig_is_of_another(const struct cluster *c, const char *file)
+{
+    const char *real = file == NULL ? "" : files_resolve(file);
+
+    return view_ends_with(view_str(real), "/kubeconfig") &&
+           !text_is(real, files_resolve(c->kubeconfig)) &&
+           files_exists(files_join(files_parent(real), "pki/admin.conf")) &&
+           files_exists(files_join(files_parent(real), "settings"));
+}
+
+/* As kubectl chooses: of the files in KUBECONFIG the first that exists, else the last. Those that
+ * `keelson env` names do not count. */
 static void user_choose_file(const struct cluster *c, char ret_file[CLUSTER_PATH_MAX])
 {
     const char *home = getenv("HOME");
@@ -250,7 +266,8 @@ static void user_choose_file(const struct cluster *c, char ret_file[CLUSTER_PATH
 
         (void)path_format(file, sizeof file, "%.*s", (int)len, list);
         list += len + (list[len] == ':');
-        if (len == 0 || strcmp(file, c->kubeconfig) == 0) {
+        if (len == 0 || text_is(files_resolve(file), files_resolve(c->kubeconfig)) ||
+            kubeconfig_is_of_another(c, file)) {
             continue;
         }
         (void)path_format(ret_file, CLUSTER_PATH_MAX, "%s", file);
@@ -312,13 +329,27 @@ user_change(const char *file, yyjson_mut_val *old, yyjson_mut_val *next, struct 
     return err;
 }
 
+/* The file "merged" has a line for each of the user's files that have got the cluster's context. */
+static yyjson_mut_val *merged_files(const struct cluster *c)
+{
+    const char *text = text_of(files_read(textf("%s/merged", c->dir)));
+    yyjson_mut_val *files = jsonf("[]");
+
+    for (const char *line; text_next_line(&text, &line);) {
+        if (files_exists(line)) {
+            json_push(files, line);
+        }
+    }
+    return files;
+}
+
 /* What it takes to remove the context once the cluster's directory is gone. It has no key. */
-static void note_merge(const struct cluster *c, const char *file, yyjson_mut_val *own)
+static void note_merge(const struct cluster *c, yyjson_mut_val *files, yyjson_mut_val *own)
 {
     const char *path = roster_file(c->dir, ROSTER_MERGED);
     yyjson_mut_val *note = jsonf("{}");
 
-    json_set_str(note, "file", file);
+    json_set(note, "files", files);
     json_set(note, "current-context", json_find(own, "current-context"));
     json_set(note, "clusters", json_find(own, "clusters"));
     if (path != NULL) {
@@ -329,41 +360,47 @@ static void note_merge(const struct cluster *c, const char *file, yyjson_mut_val
 int kubeconfig_merge(const struct cluster *c, const char *file, struct kvs_error *error)
 {
     yyjson_mut_val *own = config_read(c->kubeconfig, false, error);
+    yyjson_mut_val *files = merged_files(c);
 
     if (own == NULL) {
         return KVS_E_INVALID;
     }
     (void)mkdir(files_parent(file), 0700); /* there already, or the next steps fail and say why */
-    if (files_put(textf("%s/merged", c->dir), view_str(file), 0644, error) != 0) {
+    if (!json_has(files, file)) {
+        json_push(files, file);
+    }
+    if (files_put(textf("%s/merged", c->dir), view_str(text_joined(files, "\n")), 0644, error) !=
+        0) {
         return KVS_E_IO;
     }
-    note_merge(c, file, own);
+    note_merge(c, files, own);
     return user_change(file, NULL, own, error);
 }
 
-/* The user's file that has the cluster's context; empty if there is none. The supervisor calls
- * this repeatedly, so it uses no scratch memory. */
-static void merged_file(const struct cluster *c, char ret_file[CLUSTER_PATH_MAX])
+/* One file that cannot be changed does not hold up the others. */
+static int users_change(yyjson_mut_val *files,
+                        yyjson_mut_val *old,
+                        yyjson_mut_val *next,
+                        struct kvs_error *error)
 {
-    char note[CLUSTER_PATH_MAX];
-    FILE *file;
+    int err = 0;
 
-    (void)path_format(note, sizeof note, "%s/merged", c->dir);
-    ret_file[0] = '\0';
-    file = fopen(note, "re");
-    if (file != NULL) {
-        ret_file[fread(ret_file, 1, CLUSTER_PATH_MAX - 1, file)] = '\0';
-        (void)fclose(file);
+    JSON_EACH(file, files) {
+        int one =
+            user_change(json_str(file, ""), old, next, err == 0 ? error : &(struct kvs_error){0});
+
+        err = err != 0 ? err : one;
     }
+    return err;
 }
 
 int kubeconfig_write(const struct cluster *c, struct kvs_error *error)
 {
     yyjson_mut_val *old = config_read(c->kubeconfig, false, &(struct kvs_error){0});
     yyjson_mut_val *source = config_read(c->admin_config, false, error);
+    yyjson_mut_val *files = merged_files(c);
     yyjson_mut_val *own = jsonf("{}");
     struct kube_edit edit = {.doc = json_doc()};
-    char user[CLUSTER_PATH_MAX];
     char name[CONTEXT_MAX];
     int err;
 
@@ -373,43 +410,46 @@ int kubeconfig_write(const struct cluster *c, struct kvs_error *error)
     kubeconfig_context(c, name);
     config_add(&edit, own, name, source);
     err = config_write(c->kubeconfig, &edit, own, error);
-    merged_file(c, user);
-    if (err != 0 || old == NULL || !files_exists(user)) {
+    if (err != 0 || old == NULL || yyjson_mut_arr_size(files) == 0) {
         return err;
     }
-    note_merge(c, user, own);
+    note_merge(c, files, own);
     /* The port may be another one now. */
-    return config_has(own, name, old) ? 0 : user_change(user, old, own, error);
+    return config_has(own, name, old) ? 0 : users_change(files, old, own, error);
 }
 
 int kubeconfig_forget(const struct cluster *c, struct kvs_error *error)
 {
-    char user[CLUSTER_PATH_MAX];
+    yyjson_mut_val *files = merged_files(c);
     yyjson_mut_val *own;
 
-    merged_file(c, user);
-    if (!files_exists(user)) {
+    if (yyjson_mut_arr_size(files) == 0) {
         return 0;
     }
     own = config_read(c->kubeconfig, false, error);
-    return own == NULL ? KVS_E_INVALID : user_change(user, own, NULL, error);
+    return own == NULL ? KVS_E_INVALID : users_change(files, own, NULL, error);
 }
 
 bool kubeconfig_forget_noted(const char *path)
 {
     yyjson_mut_val *note = json_parse(files_read(path));
-    const char *file = json_str(note, "file");
     const char *name = json_str(note, "current-context");
-    struct kvs_error error = {0};
+    bool ok = true;
 
-    if (!files_exists(file) || !config_has(config_read(file, true, &error), name, note)) {
-        return true;
+    JSON_EACH(item, json_find(note, "files")) {
+        const char *file = json_str(item, "");
+        struct kvs_error error = {0};
+
+        if (!files_exists(file) || !config_has(config_read(file, true, &error), name, note)) {
+            continue;
+        }
+        if (user_change(file, note, NULL, &error) == 0) {
+            (void)printf("Removed the context %s from %s.\n", name, file);
+        } else {
+            ok = fail("%s", error.msg);
+        }
     }
-    if (user_change(file, note, NULL, &error) != 0) {
-        return fail("%s", error.msg);
-    }
-    (void)printf("Removed the context %s from %s.\n", name, file);
-    return true;
+    return ok;
 }
 
 /* The supervisor cannot wait for the lock. */
@@ -429,10 +469,29 @@ static bool user_refresh(const char *file, const char *cert)
     return ok;
 }
 
+/* The supervisor calls this repeatedly, so it uses no scratch memory. */
+static bool users_refresh(const struct cluster *c, const char *cert)
+{
+    char path[CLUSTER_PATH_MAX];
+    bool ok = true;
+    FILE *list;
+
+    (void)path_format(path, sizeof path, "%s/merged", c->dir);
+    list = fopen(path, "re");
+    if (list == NULL) {
+        return true;
+    }
+    while (fgets(path, sizeof path, list) != NULL) {
+        path[strcspn(path, "\n")] = '\0';
+        ok = user_refresh(path, cert) && ok;
+    }
+    (void)fclose(list);
+    return ok;
+}
+
 void kubeconfig_follow(const struct cluster *c, int64_t *changed_ns)
 {
     char cert[CLUSTER_PATH_MAX];
-    char user[CLUSTER_PATH_MAX];
     struct stat st;
     int64_t now_ns;
 
@@ -442,8 +501,7 @@ void kubeconfig_follow(const struct cluster *c, int64_t *changed_ns)
     if (now_ns == *changed_ns) {
         return;
     }
-    merged_file(c, user);
-    if (kube_pki_refresh_kubeconfig(c->kubeconfig, cert, NULL) == 0 && user_refresh(user, cert)) {
+    if (kube_pki_refresh_kubeconfig(c->kubeconfig, cert, NULL) == 0 && users_refresh(c, cert)) {
         *changed_ns = now_ns; /* otherwise the next call tries again */
     }
 }

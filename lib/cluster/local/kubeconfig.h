@@ -11,9 +11,11 @@ enum { CONTEXT_MAX = 64 };
 void kubeconfig_context(const struct cluster *c, char ret_name[CONTEXT_MAX]);
 
 /* Writes the cluster's kubeconfig from the one that its API server has made, and updates the
- * address in the merged one. KVS_E_*, in words in `error`, here and below. */
+ * address in the merged ones. KVS_E_*, in words in `error`, here and below. */
 KVS_MUST_USE int kubeconfig_write(const struct cluster *c, struct kvs_error *error);
 
+/* Whether `file`, which may be NULL, is the kubeconfig in the directory of another cluster. */
+bool kubeconfig_is_of_another(const struct cluster *c, const char *file);
 /* The file that kubectl writes to, by this process's variables. */
 const char *kubeconfig_of_user(const struct cluster *c);
 /* Puts the cluster's context into that file, and makes it the current one. All else there stays,
@@ -27,7 +29,7 @@ KVS_MUST_USE int kubeconfig_forget(const struct cluster *c, struct kvs_error *er
 bool kubeconfig_forget_noted(const char *path);
 
 /* When the API server has renewed the administrator's certificate, puts it into the cluster's
- * kubeconfig and the merged one. `changed_ns` is kept between calls; 0 at first. */
+ * kubeconfig and the merged ones. `changed_ns` is kept between calls; 0 at first. */
 void kubeconfig_follow(const struct cluster *c, int64_t *changed_ns);
 
 #endif

@@ -154,14 +154,32 @@ void cluster_machine(const struct cluster *c, unsigned number, char ret_name[CLU
     }
 }
 
+/* Returns its index. At the first start it has nothing to do, so the nodes start beside the control
+ * plane, and keep trying until it answers. */
+static int machines_add_resume(struct cluster *c)
+{
+    int apiserver = 0;
+    struct part *p;
+
+    while (!text_is(c->parts[apiserver].name, plan_process_name(COMPONENT_APISERVER, 0))) {
+        apiserver++;
+    }
+    p = cluster_add(c, "resume", "keelson", apiserver);
+    p->once = true;
+    p->state = access(textf(MARK, c->dir), F_OK) == 0 ? PART_WAITING : PART_READY;
+    cluster_arg(p, "run-resume");
+    cluster_arg(p, "%s", c->dir);
+    return (int)(p - c->parts);
+}
+
 int cluster_add_machines(struct cluster *c, struct kvs_error *error)
 {
+    int resume = machines_add_resume(c);
     char name[CLUSTER_NAME_MAX];
     int err;
 
     for (unsigned i = 1; i <= CLUSTER_MACHINES_MAX; i++) {
-        /* Nodes start beside the control plane, and keep trying until it answers. */
-        struct part *p = cluster_add(c, textf("node-%u", i), "keelson", -1);
+        struct part *p = cluster_add(c, textf("node-%u", i), "keelson", resume);
 
         cluster_machine(c, i, name);
         p->apart = true;

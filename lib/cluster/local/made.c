@@ -25,7 +25,7 @@ enum { NAMES_MAX = 32, NAME_LEN_MAX = 32 };
 #define OF_PARTS(end)                                                                              \
     "etcd-[1-5]" end, "kube-apiserver" end, "kube-controller-manager" end, "kube-scheduler" end,   \
         "kubelet" end, "hollow-nodes" end, "node-[1-9]" end, "dns-relay" end, "port-[1-8]" end,    \
-        "addons" end, "registries" end
+        "addons" end, "registries" end, "resume" end
 
 /* Patterns of files; a folder comes before the one that it is in. */
 struct made {

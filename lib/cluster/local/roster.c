@@ -247,7 +247,7 @@ void roster_note(const struct cluster *c)
     }
 }
 
-bool roster_leave(const char *dir)
+bool roster_leave(const char *dir, bool has_context)
 {
     struct deadline deadline = deadline_in(ENDING_WAIT_MS);
     const char *path = record_path(dir);
@@ -262,7 +262,7 @@ bool roster_leave(const char *dir)
     if (fd < 0) {
         return true;
     }
-    ok = record_release(fd, path, ENDING_WAIT_MS) && record_remove(path);
+    ok = record_release(fd, path, ENDING_WAIT_MS) && (has_context || record_remove(path));
     (void)close(fd);
     return ok;
 }

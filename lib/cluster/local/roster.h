@@ -32,8 +32,8 @@ const char *roster_file(const char *dir, const char *ending);
 #define ROSTER_ROOTLESS                                                                            \
     "rootless" /* rootlesskit's state, which goes when the cluster has stopped */
 
-/* Removes the record of a cluster that is deleted. */
-bool roster_leave(const char *dir);
+/* Removes the record of a cluster that is deleted. With `has_context` it stays for roster_sweep. */
+bool roster_leave(const char *dir, bool has_context);
 
 /* Removes the cgroups and the state of rootlesskit that stopped or killed clusters have left, and
  * the records of those that are gone. With `is_thorough` it waits for containers that are ending,

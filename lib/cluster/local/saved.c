@@ -60,7 +60,12 @@ static bool run_tar(const char *mode, const char *archive, const char *dir)
     const char *output;
 
     if (!run_quietly(geteuid() == 0 ? args + 1 : args, &output)) {
-        return fail("cannot copy the files of the nodes, which needs GNU tar: %.500s", output);
+        const char *version = "";
+
+        (void)run_quietly(ARGS("tar", "--version"), &version);
+        return fail("cannot copy the files of the nodes%s: %.500s%s",
+                    strstr(version, "GNU tar") == NULL ? ", which needs GNU tar" : "", output,
+                    strstr(output, "Wrote only") != NULL ? "; is the disk full?" : "");
     }
     /* It only warns of attributes that it cannot set, but layers of images depend on them. */
     return strstr(output, "attribute") == NULL ||
@@ -94,6 +99,10 @@ bool saved_check(const struct cluster *c, const char *folder)
         return fail("%s is a mount point, which a copy would share; unmount it and try again",
                     (const char *)mounts.data);
     }
+    if (tree_mounts(folder, &mounts) && mounts.len > 0) {
+        return fail("%s is a mount point, which cannot be replaced; choose a folder inside it",
+                    (const char *)mounts.data);
+    }
     if (!files_exists(folder) || (files_is_dir(folder) && files_is_empty(folder))) {
         return true;
     }
@@ -110,10 +119,13 @@ bool saved_check(const struct cluster *c, const char *folder)
     return true;
 }
 
-/* The paths of the files that a start does not write anew. */
+/* The paths of the files that a start does not write anew. Certificates are left out: with a shared
+ * CA, the kubeconfig of a stopped cluster would work for a copy that has taken its port. */
 static yyjson_mut_val *lasting_files(const struct cluster *c)
 {
-    static const char *const folders[] = {"store", "pki", "keelson-history"};
+    static const char *const folders[] = {"store", "keelson-history"};
+    static const char *const files[] = {"pki/sa.key", "pki/sa.pub", "pki/" PLAN_LOCAL_ENCRYPTION,
+                                        "program-variables"};
     yyjson_mut_val *paths = jsonf("[]");
 
     for (size_t i = 0; i < ARRAY_LEN(folders); i++) {
@@ -125,8 +137,10 @@ static yyjson_mut_val *lasting_files(const struct cluster *c)
             }
         }
     }
-    if (files_exists(files_join(c->dir, "program-variables"))) {
-        json_push(paths, "program-variables");
+    for (size_t i = 0; i < ARRAY_LEN(files); i++) {
+        if (files_exists(files_join(c->dir, files[i]))) {
+            json_push(paths, files[i]);
+        }
     }
     return paths;
 }
@@ -223,8 +237,8 @@ static bool take_settings(struct cluster *c, const char *folder, yyjson_mut_val 
                     geteuid() == 0 ? "a rootless" : "root's",
                     geteuid() == 0 ? "an ordinary user" : "root");
     }
-    if (s->machines > 0 && c->options.machines == CLUSTER_NOT_GIVEN) {
-        c->options.machines = s->machines; /* so that the pods are not simulated instead */
+    if (c->options.machines == CLUSTER_NOT_GIVEN) {
+        c->options.machines = s->machines; /* whatever this machine is capable of */
     }
     s->port = 0;
     s->store_port = 0;
@@ -249,7 +263,7 @@ static bool copy_files(const struct cluster *c, const char *folder, yyjson_mut_v
     return true;
 }
 
-/* The directory may have the user's own certificates, which are not those of the saved cluster. */
+/* The directory may have the user's own keys, which are not those of the saved cluster. */
 static bool has_room(const struct cluster *c, yyjson_mut_val *files)
 {
     JSON_EACH_KEY(key, files) {

@@ -9,6 +9,7 @@
 #include "cluster/local/cluster.h"
 #include "cluster/local/loopback.h"
 #include "cluster/local/port_choice.h"
+#include "cluster/script/address_text.h"
 #include "cluster/script/capable.h"
 #include "kube/object/text/names.h"
 
@@ -122,6 +123,28 @@ yyjson_mut_val *cluster_changed_config(const struct cluster *c)
     return config;
 }
 
+static int settle_ranges(const struct cluster *c, struct kvs_error *error)
+{
+    const char *pods = json_str(c->saved.config, "podCIDR");
+    const char *services = fabric_services(c->saved.config);
+    const char *nodes = c->options.machines > 0 ? FABRIC_NODE_RANGES : "";
+    const char *default_pods = c->options.machines > 0 && *pods == '\0' ? FABRIC_POD_RANGES : "";
+    const char *const pairs[][4] = {{"serviceCIDR", services, "podCIDR", pods},
+                                    {"serviceCIDR", services, "the default podCIDR", default_pods},
+                                    {"serviceCIDR", services, "the nodes' addresses", nodes},
+                                    {"podCIDR", pods, "the nodes' addresses", nodes}};
+
+    for (size_t i = 0; i < ARRAY_LEN(pairs); i++) {
+        const char *const *pair = pairs[i];
+
+        if (address_ranges_overlap(pair[1], pair[3])) {
+            return error_set(error, KVS_E_INVALID, "%s %s overlaps %s (%s)", pair[0], pair[1],
+                             pair[2], pair[3]);
+        }
+    }
+    return 0;
+}
+
 /* Addresses and names of services are in the stored objects, so they cannot change. */
 static int settle_config(struct cluster *c, struct kvs_error *error)
 {
@@ -141,7 +164,7 @@ static int settle_config(struct cluster *c, struct kvs_error *error)
         }
     }
     c->saved.config = cluster_changed_config(c);
-    return 0;
+    return settle_ranges(c, error);
 }
 
 int cluster_settle(struct cluster *c, struct kvs_error *error)

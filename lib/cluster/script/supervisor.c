@@ -387,6 +387,9 @@ static void running_stop_unwanted(struct running *r)
             p->is_told_to_stop = true;
             (void)kill(p->pid, SIGTERM);
         }
+        if (r->s->is_paused && p->once && p->pid == 0) {
+            p->state = PART_WAITING;
+        }
     }
 }
 

@@ -33,7 +33,8 @@ struct part {
     const char *name;
     char *args[PART_ARGS_MAX + 1]; /* args[0]: the program, or its path; ended by NULL */
     int after;                     /* index of the part that has to be ready before; -1: none */
-    bool once;                     /* ready when it has ended with status 0 */
+    bool once;  /* ready when it has ended with status 0, or if set up as PART_READY; a pause makes
+                   it run again */
     bool apart; /* the first process of PID, mount, host name and IPC namespaces of its own; with
                    it, all that is in them ends */
     bool off;   /* not wanted at present: it is not started, and stopped if it runs */
