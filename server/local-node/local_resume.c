@@ -10,7 +10,7 @@
 
 /* A webhook may wait for a pod that only starts after this command. What cannot be corrected in
  * time is therefore logged, and left to the kubelets and controllers. */
-enum { REQUEST_MS = 4000, TOTAL_MS = 20000 };
+enum { REQUEST_MS = 4000, PODS_MS = 4000, CA_MS = 30000 };
 
 struct resume {
     struct api *api;
@@ -77,7 +77,7 @@ replace_ca(const struct resume *r, const char *kind, const char *selector, const
 int local_resume_main(int argc, char **argv)
 {
     static struct cluster c;
-    struct resume r = {.until_ms = deadline_now_ms() + TOTAL_MS};
+    struct resume r = {.until_ms = deadline_now_ms() + PODS_MS};
     char name[CLUSTER_NAME_MAX];
 
     if (argc != 1 || !cluster_find(&c, &(struct cluster_options){.dir = argv[0]})) {
@@ -97,6 +97,7 @@ int local_resume_main(int argc, char **argv)
     if (c.saved.is_unfinished_copy) {
         struct kvs_view ca = files_read(textf("%s/ca.crt", c.pki_dir));
 
+        r.until_ms = deadline_now_ms() + CA_MS;
         replace_ca(&r, "configmaps", "metadata.name=kube-root-ca.crt", text_of(ca));
         replace_ca(&r, "secrets", "type=kubernetes.io/service-account-token", text_base64(ca));
     }
