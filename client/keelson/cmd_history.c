@@ -1,7 +1,9 @@
 /* keelson history: asks an API server what has changed, or undoes it. */
+#include "cluster/installed/state/spelling.h"
 #include "cluster/script/printable.h"
 #include "history_restore.h"
 #include "history_text.h"
+#include "options.h"
 #include "subcommand.h"
 #include "user_cluster.h"
 
@@ -20,6 +22,7 @@ static struct {
     const char *after;
     const char *version; /* either of these two */
     const char *output;
+    const char *timeout;
     unsigned limit;
     bool owned;
     bool secrets;
@@ -67,7 +70,7 @@ static const struct flag flags[] = {
      "restore: go on although the preview does not pass"},
     {NULL, "allow-gaps", FLAG_BOOL, &consent.allows_gaps, "",
      "restore: go on although the history may lack changes"},
-    {NULL, "timeout", FLAG_DURATION_MS, &restore.timeout_ms, "TIME",
+    {NULL, "timeout", FLAG_STRING, &given.timeout, "DURATION",
      "restore: the limit of each wait, as for a terminating namespace (default: 2m)"},
     USER_CLUSTER_FLAGS,
 };
@@ -85,7 +88,7 @@ static bool read_arguments(const char *const *words, size_t n_words)
     given.version = given.before != NULL ? given.before : given.after;
     if (restore.to != NULL || given.selector != NULL || given.all_namespaces || restore.prunes ||
         consent.is_dry_run || consent.is_confirmed || consent.is_forced || consent.allows_gaps ||
-        restore.timeout_ms != TIMEOUT_DEFAULT_MS) {
+        given.timeout != NULL) {
         return fail("one of these options belongs to restore; see keelson history --help");
     }
     if (n_words > 2 || (slash != NULL && n_words == 2) ||
@@ -220,13 +223,23 @@ static int list(struct history_server *server)
     return status != 0 ? status : !(given.version != NULL ? print_version : print_changes)(answer);
 }
 
+/* The API server knows no days or weeks. */
+static const char *in_hours(const char *time)
+{
+    return time != NULL ? spelling_duration(time) : NULL;
+}
+
 static int run_history(const char *const *words, size_t n_words)
 {
     bool restores = n_words > 0 && text_is(words[0], "restore");
     struct kube_label_selector selector;
     int status = 1;
 
+    given.since = in_hours(given.since);
+    given.until = in_hours(given.until);
+    restore.to = in_hours(restore.to);
     if (!subcommand_has_values(&history_command) ||
+        !options_timeout("timeout", given.timeout, &restore.timeout_ms) ||
         !(restores ? read_restore_arguments(words + 1, &selector)
                    : read_arguments(words, n_words))) {
         return SUBCOMMAND_USAGE;

@@ -12,6 +12,7 @@
 #include "local-node/node_images.h"
 #include "local_flags.h"
 #include "machine_run.h"
+#include "options.h"
 
 /* They take the same arguments. */
 static const char *const engines[] = {"docker", "podman"};
@@ -187,15 +188,6 @@ static bool image_remove(const struct cluster *c, const char *word)
     return ok && (was_there || fail("no node has the image %s; see keelson image list", name));
 }
 
-static bool image_list(const struct cluster *c)
-{
-    /* Each is there by its name, and again by its hashes. */
-    static const char list[] = "ctr --namespace=k8s.io images list --quiet | grep -v sha256:";
-
-    return machine_run(cluster_machine_pid(c, 1, NULL), STDIN_FILENO,
-                       ARGS("/bin/sh", "-c", list)) == 0;
-}
-
 static int run_image(const char *const *words, size_t n_words)
 {
     const char *what = n_words > 0 ? words[0] : "";
@@ -208,7 +200,13 @@ static int run_image(const char *const *words, size_t n_words)
         return status;
     }
     if (text_is(what, "list") && n_words == 1) {
-        return machines_are_there(c) && image_list(c) ? 0 : 1;
+        const char *format = options_want_json() ? "json" : "text";
+
+        return machines_are_there(c) && in_node(c, 1, STDIN_FILENO, ARGS("list", format)) == 0 ? 0
+                                                                                               : 1;
+    }
+    if (!options_refuse_output()) {
+        return SUBCOMMAND_USAGE;
     }
     if (text_is(what, "build") && n_words == 2 && local_given.tag != NULL) {
         return machines_are_there(c) && image_build(c, local_given.tag, words[1]) ? 0 : 1;
@@ -225,7 +223,7 @@ static int run_image(const char *const *words, size_t n_words)
     return ok ? 0 : 1;
 }
 
-static const struct flag flags[] = {LOCAL_FLAGS};
+static const struct flag flags[] = {LOCAL_FLAGS, FLAG_OUTPUT("list: ")};
 
 const struct subcommand image_command = {
     .name = "image",
@@ -239,5 +237,5 @@ const struct subcommand image_command = {
         "list lists the images of the control plane node.",
     .words = (const char *const[]){"load", "build", "rm", "list", NULL},
     .max_words = SUBCOMMAND_WORDS_MAX,
-    LOCAL_SHOWING(flags, "dir cluster tag"),
+    LOCAL_SHOWING(flags, "dir cluster tag output"),
     .run = run_image};

@@ -6,11 +6,12 @@
 #include "cluster/local/throwaway.h"
 #include "cluster/script/files.h"
 #include "cluster/script/printable.h"
+#include "options.h"
 #include "subcommand.h"
 
 /* --- list ------------------------------------------------------------------------------------- */
 
-static const char *output = "table";
+static const char *output = "text";
 
 /* NULL if the directory has no cluster. */
 static yyjson_mut_val *describe(const char *dir)
@@ -66,8 +67,8 @@ static int run_list(const char *const *words, size_t n_words)
 
     (void)words;
     (void)n_words;
-    if (!text_is(output, "table") && !text_is(output, "json") && !text_is(output, "name")) {
-        (void)fail("--output must be table, name or json");
+    if (!text_is(output, "text") && !text_is(output, "json") && !text_is(output, "name")) {
+        (void)fail("--output must be text, name or json");
         return SUBCOMMAND_USAGE;
     }
     JSON_EACH(dir, roster_dirs()) {
@@ -78,8 +79,9 @@ static int run_list(const char *const *words, size_t n_words)
         }
     }
     if (text_is(output, "json")) {
-        (void)puts(json_text(items));
-    } else if (text_is(output, "table")) {
+        return options_print_json(items) ? 0 : 1;
+    }
+    if (text_is(output, "text")) {
         print_table(items);
     }
     JSON_EACH(item, text_is(output, "name") ? items : NULL) {
@@ -91,7 +93,7 @@ static int run_list(const char *const *words, size_t n_words)
 }
 
 static const struct flag list_flags[] = {
-    {NULL, "output", FLAG_STRING, &output, "FORMAT", "table (default), name or json"}};
+    {NULL, "output", FLAG_STRING, &output, "FORMAT", "text (default), name or json"}};
 
 const struct subcommand list_command = {
     .name = "list",
@@ -101,7 +103,7 @@ const struct subcommand list_command = {
                    "checks the components.",
     .flags = list_flags,
     .n_flags = ARRAY_LEN(list_flags),
-    .letters = (const struct flag_letter[]){{'o', "output"}, {0, NULL}},
+    .letters = options_letters,
     .run = run_list};
 
 /* --- prune ------------------------------------------------------------------------------------ */

@@ -13,6 +13,7 @@
 #include "cluster/script/files.h"
 #include "commands.h"
 #include "machine_run.h"
+#include "options.h"
 
 enum { WAIT_MS = 120000 };
 
@@ -164,6 +165,7 @@ int cmd_node_list(struct cluster *c)
 {
     char name[CLUSTER_NAME_MAX];
     char address[FABRIC_ADDRESS_MAX] = "";
+    yyjson_mut_val *nodes = jsonf("[]");
 
     if (c->saved.machines == 0) {
         (void)fail("this cluster only simulates nodes; kubectl get nodes lists them");
@@ -174,7 +176,14 @@ int cmd_node_list(struct cluster *c)
         if (c->saved.has_network_line) {
             fabric_node(&c->saved.fabric, i, address);
         }
-        (void)printf("%s\t%s\n", name, address);
+        (void)yyjson_mut_arr_append(
+            nodes, jsonf("{\"name\":%s,\"address\":\"%s\"}", text_quoted(name), address));
+    }
+    if (options_want_json()) {
+        return options_print_json(nodes) ? 0 : 1;
+    }
+    JSON_EACH(node, nodes) {
+        (void)printf("%s\t%s\n", json_str(node, "name"), json_str(node, "address"));
     }
     return 0;
 }

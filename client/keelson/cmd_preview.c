@@ -11,6 +11,7 @@
 #include "cluster/script/printable.h"
 #include "cluster/script/run.h"
 #include "cmd_preview_helm.h"
+#include "options.h"
 #include "user_cluster.h"
 
 enum { EXIT_PROBLEMS = 3 };
@@ -36,6 +37,7 @@ static struct {
     const char *output;
     const char *fail_on;
     struct flag_list accept_files;
+    const char *timeout;
     uint32_t timeout_ms;
     bool is_recursive;
     bool keep;
@@ -83,7 +85,7 @@ static const struct flag flags[] = {
     {NULL, "as", FLAG_STRING, &upstream.as, "USER", "the user to impersonate"},
     {NULL, "as-group", FLAG_LIST, &upstream.as_groups, "GROUP",
      "a group to impersonate; may be repeated"},
-    {NULL, "request-timeout", FLAG_DURATION_MS, &given.timeout_ms, "TIME",
+    {NULL, "request-timeout", FLAG_STRING, &given.timeout, "DURATION",
      "how long the server may be silent (default: 30s; 0: no limit)"},
     {NULL, "backup", FLAG_STRING, &given.backup, "FILE",
      "read a file of keelson backup, or a snapshot of a store, instead of a cluster"},
@@ -410,10 +412,8 @@ static int run_preview(const char *const *words, size_t n_words)
                                                 NULL};
     bool has_manifests = given.files.n > 0 || given.kustomization != NULL;
     struct preview_source source = {0};
-    struct draft draft = {.source = &source,
-                          .change = &change,
-                          .upstream = given.backup == NULL ? &upstream : NULL,
-                          .timeout_ms = given.timeout_ms};
+    struct draft draft = {
+        .source = &source, .change = &change, .upstream = given.backup == NULL ? &upstream : NULL};
     yyjson_mut_val *names = jsonf("[]");
     yyjson_mut_val *accepted = jsonf("[]");
     size_t action = 0;
@@ -425,6 +425,10 @@ static int run_preview(const char *const *words, size_t n_words)
     if (actions[action] == NULL) {
         return subcommand_usage(&preview_command);
     }
+    if (!options_timeout("request-timeout", given.timeout, &given.timeout_ms)) {
+        return SUBCOMMAND_USAGE;
+    }
+    draft.timeout_ms = given.timeout_ms;
     change.action = (enum preview_action)action;
     change.enforces_namespace = apply.has_namespace = change.namespace != NULL;
     if (!check_usage(n_words - 1) ||
@@ -464,7 +468,8 @@ int preview_release(struct helm_command *c)
 
     change.action = c->verb == HELM_UNINSTALL ? PREVIEW_DELETE : PREVIEW_APPLY;
     if (!check_rules(&misplaced, 1) || !check_pruning(false) || !check_drain_flags() ||
-        !check_report_flags()) {
+        !check_report_flags() ||
+        !options_timeout("request-timeout", given.timeout, &given.timeout_ms)) {
         return SUBCOMMAND_USAGE;
     }
     if (!read_accepted(accepted) || !load_cluster()) {

@@ -22,17 +22,18 @@
 #include "cluster/script/files.h"
 #include "commands.h"
 #include "nested_cgroups.h"
+#include "options.h"
 #include "outside_kubeconfig.h"
 #include "start_options.h"
 
-enum { POLL_MS = 50, READY_WAIT_S = 60 };
+enum { POLL_MS = 50, READY_WAIT_MS = 60000 };
 
 static struct {
     const char *file;
     const char *mode;
     const char *server;
-    unsigned wait_s;
-} given = {.mode = "0600", .wait_s = READY_WAIT_S};
+    const char *wait;
+} given = {.mode = "0600"};
 
 struct serve {
     struct cluster *c;
@@ -64,7 +65,8 @@ static int ready_socket(const struct cluster *c, bool binds)
 
 static int run_ready(const char *const *words, size_t n_words)
 {
-    uint64_t until = deadline_now_ms() + 1000ULL * given.wait_s;
+    uint64_t began_ms = deadline_now_ms();
+    uint32_t wait_ms = READY_WAIT_MS;
     int status;
     struct cluster *c = local_cluster(NO_CLUSTER_NEEDED, &status);
     int fd;
@@ -74,8 +76,11 @@ static int run_ready(const char *const *words, size_t n_words)
     if (c == NULL) {
         return status;
     }
+    if (!options_timeout("wait", given.wait, &wait_ms)) {
+        return SUBCOMMAND_USAGE;
+    }
     while ((fd = ready_socket(c, false)) < 0) {
-        if (deadline_now_ms() >= until) {
+        if (deadline_now_ms() - began_ms >= wait_ms) {
             (void)fail("keelson serve has no ready cluster in %s; see the container's log", c->dir);
             return 1;
         }
@@ -372,7 +377,7 @@ const struct subcommand serve_command = {
 static const struct flag ready_flags[] = {
     FLAG_DIR,
     FLAG_CLUSTER,
-    {NULL, "wait", FLAG_UINT, &given.wait_s, "SECONDS", "how long to wait (default 60)"},
+    {NULL, "wait", FLAG_STRING, &given.wait, "DURATION", "how long to wait (default 60s)"},
 };
 
 const struct subcommand ready_command = {

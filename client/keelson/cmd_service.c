@@ -159,10 +159,10 @@ static bool service_read(struct service *s, const char *name, const char *namesp
     return true;
 }
 
-int cmd_service(struct cluster *c, const char *name, const char *namespace, unsigned wait_s)
+int cmd_service(struct cluster *c, const char *name, const char *namespace, uint32_t wait_ms)
 {
     struct service s = {.c = c};
-    struct deadline deadline = deadline_in((uint64_t)wait_s * 1000);
+    struct deadline deadline = deadline_in(wait_ms);
     bool any = false;
 
     if (!machines_are_there(c)) {

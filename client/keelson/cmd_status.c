@@ -9,6 +9,8 @@
 #include "cluster/script/files.h"
 #include "commands.h"
 #include "confinement.h"
+#include "options.h"
+#include "status_json.h"
 
 enum {
     TIMEOUT_MS = 5000,
@@ -32,6 +34,7 @@ struct checks {
     struct check items[CHECKS_MAX];
     size_t n;
     yyjson_mut_val *confinement;
+    yyjson_mut_val *results; /* for --output json */
 };
 
 /* `folder`: where the part's supervisor keeps its state; NULL: that does not run. */
@@ -187,6 +190,7 @@ static int checks_finish(struct checks *all, size_t n_shown)
         if (problem != NULL) {
             (void)fail("%s is not healthy: %s", check->name, problem);
         }
+        status_add(all->results, check->name, text_is(check->state, "Running"), check->state);
         status |= text_is(check->state, "Running") ? 0 : check->bit;
     }
     return status;
@@ -194,7 +198,11 @@ static int checks_finish(struct checks *all, size_t n_shown)
 
 int cmd_status(struct cluster *c)
 {
-    struct checks all = {.c = c, .settings = cluster_plan_settings(c), .confinement = jsonf("{}")};
+    struct checks all = {.c = c,
+                         .settings = cluster_plan_settings(c),
+                         .confinement = jsonf("{}"),
+                         .results = jsonf("[]")};
+    const char *name = c->saved.name[0] != '\0' ? c->saved.name : "minikube";
     bool running = cluster_pid(c) != 0;
     struct check *apiserver = check_server(&all, COMPONENT_APISERVER, 0);
     struct check *scheduler = check_server(&all, COMPONENT_SCHEDULER, 0);
@@ -219,19 +227,23 @@ int cmd_status(struct cluster *c)
         check_others(&all);
     }
     status = checks_finish(&all, n_shown);
+    if (running && c->saved.machines > 0) {
+        node_warnings_print(c);
+    }
+    if (options_want_json()) {
+        yyjson_mut_val *result = status_result(name, status == 0, all.results, all.confinement);
+
+        return options_print_json(result) || status != 0 ? status : 1;
+    }
     (void)printf("%s\ntype: Control Plane\nhost: %s\nkubelet: %s\napiserver: %s\nkubeconfig: %s\n"
                  "controller-manager: %s\nscheduler: %s\n",
-                 c->saved.name[0] != '\0' ? c->saved.name : "minikube",
-                 running ? "Running" : "Stopped", kubelet->state, apiserver->state,
+                 name, running ? "Running" : "Stopped", kubelet->state, apiserver->state,
                  access(c->kubeconfig, R_OK) == 0 ? "Configured" : "Misconfigured", manager->state,
                  scheduler->state);
     confinement_print(all.confinement);
     (void)putchar('\n');
     if (c->saved.machines > 0) {
         print_machines(c, rows);
-    }
-    if (running && c->saved.machines > 0) {
-        node_warnings_print(c);
     }
     return status;
 }

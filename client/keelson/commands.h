@@ -39,7 +39,7 @@ struct logs_wanted {
 int cmd_logs(const struct cluster *c, const struct logs_wanted *wanted);
 
 /* cmd_service.c: prints a URL for each TCP port of a service, once that accepts connections. */
-int cmd_service(struct cluster *c, const char *name, const char *namespace, unsigned wait_s);
+int cmd_service(struct cluster *c, const char *name, const char *namespace, uint32_t wait_ms);
 
 /* cmd_machines.c: nodes that run containers. */
 int cmd_node_add(struct cluster *c);

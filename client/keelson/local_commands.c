@@ -9,17 +9,18 @@
 #include "commands.h"
 #include "host/cmd.h"
 #include "local_flags.h"
+#include "options.h"
 #include "outside_kubeconfig.h"
 
-enum { FOLLOW_LINES = 20, SERVICE_WAIT_S = 20 };
+enum { FOLLOW_LINES = 20, SERVICE_WAIT_MS = 20000 };
 
 static struct {
     const char *const *rest; /* what follows "--"; NULL: there is no "--" */
     const char *namespace;
     const char *server;
-    unsigned wait_s;
+    const char *wait;
     bool url;
-} given = {.namespace = "default", .wait_s = SERVICE_WAIT_S};
+} given = {.namespace = "default"};
 
 static const struct flag flags[] = {LOCAL_FLAGS};
 
@@ -64,6 +65,8 @@ static int run_status(const char *const *words, size_t n_words)
     return c != NULL ? cmd_status(c) : status;
 }
 
+static const struct flag status_flags[] = {LOCAL_FLAGS, FLAG_OUTPUT("")};
+
 static const struct subcommand status_command = {
     .name = "status",
     .summary = "check the health of each component",
@@ -71,7 +74,7 @@ static const struct subcommand status_command = {
         "Asks each component's health endpoint and prints Running, Starting, Error or Stopped. The "
         "exit status is 0 if all are Running, and 7 if the API server is not. Otherwise it is the "
         "sum of 2 for a control plane component and 4 for a node component.",
-    SHOWING("dir cluster"),
+    LOCAL_SHOWING(status_flags, "dir cluster output"),
     .run = run_status};
 
 static int run_restart(const char *const *words, size_t n_words)
@@ -250,6 +253,9 @@ static int run_node(const char *const *words, size_t n_words)
     struct cluster *c;
     int status;
 
+    if (strcmp(what, "list") != 0 && !options_refuse_output()) {
+        return SUBCOMMAND_USAGE;
+    }
     if (strcmp(what, "add") == 0 && n_words == 1) {
         c = local_cluster(1, &status);
         return c != NULL ? cmd_node_add(c) : status;
@@ -272,7 +278,7 @@ static void complete_node(const char *const *words, size_t n_words, const char *
     }
 }
 
-static const struct flag node_flags[] = {FLAG_DIR, FLAG_CLUSTER};
+static const struct flag node_flags[] = {FLAG_DIR, FLAG_CLUSTER, FLAG_OUTPUT("list: ")};
 
 static const struct subcommand node = {
     .name = "node",
@@ -286,19 +292,24 @@ static const struct subcommand node = {
     .max_words = 2,
     .flags = node_flags,
     .n_flags = ARRAY_LEN(node_flags),
+    .letters = options_letters,
     .complete = complete_node,
     .run = run_node};
 
 static int run_service(const char *const *words, size_t n_words)
 {
+    uint32_t wait_ms = SERVICE_WAIT_MS;
     struct cluster *c;
     int status;
 
     if (n_words == 0) {
         return subcommand_usage(subcommand_find("service", true));
     }
+    if (!options_timeout("wait", given.wait, &wait_ms)) {
+        return SUBCOMMAND_USAGE;
+    }
     c = local_cluster(1, &status);
-    return c != NULL ? cmd_service(c, words[0], given.namespace, given.wait_s) : status;
+    return c != NULL ? cmd_service(c, words[0], given.namespace, wait_ms) : status;
 }
 
 static const struct flag service_flags[] = {
@@ -306,8 +317,8 @@ static const struct flag service_flags[] = {
     FLAG_CLUSTER,
     {NULL, "namespace", FLAG_STRING, &given.namespace, "NAME",
      "the service's namespace (default \"default\")"},
-    {NULL, "wait", FLAG_UINT, &given.wait_s, "SECONDS",
-     "how long to wait until the service accepts connections (default 20)"},
+    {NULL, "wait", FLAG_STRING, &given.wait, "DURATION",
+     "how long to wait until the service accepts connections (default 20s)"},
     {NULL, "url", FLAG_BOOL, &given.url, "",
      "accepted as in minikube; the URL is always printed, and no browser is opened"},
 };

@@ -12,7 +12,7 @@ struct local_given local_given = {
     .options = {.machines = CLUSTER_NOT_GIVEN, .hollow = CLUSTER_NOT_GIVEN}};
 
 const struct flag_letter local_letters[] = {
-    {'f', "follow"}, {'n', "lines"}, {'t', "tag"}, {0, NULL}};
+    {'f', "follow"}, {'n', "lines"}, {'o', "output"}, {'t', "tag"}, {0, NULL}};
 
 /* `text` NULL: not local_given. */
 static bool number(const char *option, const char *text, unsigned most, unsigned *ret_number)

@@ -24,6 +24,7 @@
 #include "local-node/node_config.h"
 #include "local-node/node_images.h"
 #include "local-node/port_forward.h"
+#include "options.h"
 #include "subcommand.h"
 
 /* Ordinary users' PATH often lacks the folders of ip and iptables. */
@@ -136,5 +137,5 @@ int main(int argc, char **argv)
         subcommand_help(line.help ? stdout : stderr, line.command);
         return line.help ? 0 : SUBCOMMAND_USAGE;
     }
-    return line.command->run(line.words, line.n_words);
+    return options_check() ? line.command->run(line.words, line.n_words) : SUBCOMMAND_USAGE;
 }

@@ -5,25 +5,8 @@
 
 #include "base/attr.h"
 #include "base/nearest.h"
-#include "kube/object/schema/version.h"
-#include "flags/release.h"
 
 enum { LETTERS_MAX = 16 };
-
-static int run_version(const char *const *words, size_t n_words)
-{
-    (void)words;
-    (void)n_words;
-    (void)printf("keelson, Kubernetes %s\nKeelson %s\n", KUBE_VERSION, release_version());
-    return 0;
-}
-
-static const struct subcommand version_command = {
-    .name = "version",
-    .summary = "print the version",
-    .description = "Prints the version of Kubernetes that Keelson implements, and its own.",
-    .max_words = SUBCOMMAND_WORDS_MAX,
-    .run = run_version};
 
 const struct subcommand *subcommand_at(size_t i)
 {
@@ -139,12 +122,10 @@ static bool refuse_flag(const struct command_line *line, const struct flags_faul
     return refuse(line, "unknown option %.*s; see", (int)fault->len, fault->word);
 }
 
-/* The general commands have no flags, and ignore those of the local commands. */
+/* help has no flags, and ignores those of the local commands. */
 static const struct subcommand *flags_owner(const struct subcommand *command)
 {
-    return command == NULL || command == &help_command || command == &version_command
-               ? &local_options
-               : command;
+    return command == NULL || command == &help_command ? &local_options : command;
 }
 
 static bool take_flag(struct command_line *line, int argc, char **argv, int *at)

@@ -41,7 +41,7 @@ extern const struct subcommand *const host_commands[];
 extern const struct subcommand supervisor_command, history_command;
 extern const struct subcommand start_command, run_command, list_command, prune_command;
 extern const struct subcommand save_command, image_command, envtest_command;
-extern const struct subcommand serve_command, ready_command;
+extern const struct subcommand serve_command, ready_command, version_command;
 /* local_commands.c: the flags that may stand before the name of a local command. */
 extern const struct subcommand local_options;
 

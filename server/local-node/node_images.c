@@ -132,6 +132,27 @@ static const char *name_of(yyjson_mut_val *images, const char *digest)
     return NULL;
 }
 
+/* Each is there by its name, and again by its hashes. */
+static bool runtime_print(bool as_json)
+{
+    yyjson_mut_val *images = runtime_list();
+    yyjson_mut_val *list = jsonf("[]");
+
+    JSON_EACH_KEY(key, images) {
+        const char *name = json_str(key, "");
+
+        if (strstr(name, "sha256:") == NULL) {
+            (void)yyjson_mut_arr_append(list,
+                                        jsonf("{\"name\":%s,\"digest\":%s}", text_quoted(name),
+                                              text_quoted(digest_of(images, name))));
+        }
+    }
+    JSON_EACH(image, as_json ? NULL : list) {
+        (void)puts(json_str(image, "name"));
+    }
+    return images != NULL && (!as_json || puts(json_text(list)) >= 0) && fflush(stdout) == 0;
+}
+
 /* --- following -------------------------------------------------------------------------------- */
 
 static bool follow(struct store *s, yyjson_mut_val *present)
@@ -328,6 +349,9 @@ int node_images_main(int argc, char **argv)
     if (argc < 2 || !cluster_find(&c, &(struct cluster_options){.dir = argv[0]})) {
         (void)fail("run-images is an internal command; use keelson image");
         return 2;
+    }
+    if (text_is(argv[1], "list") && argc > 2) {
+        return runtime_print(text_is(argv[2], "json")) ? 0 : 1;
     }
     if (!store_open(&s, &c) || (before = runtime_list()) == NULL) {
         return 1;

@@ -1,4 +1,5 @@
 """Help for each command, and shell completion."""
+import json
 import os
 import re
 import shutil
@@ -29,6 +30,45 @@ def case_help_of_each_command(keelson: Keelson) -> None:
     # As earlier releases accepted them: flags of other commands, flags before the command, abbreviations.
     said = keelson.run("--dir", "/nowhere", "stop", "--po=1", "--na=a", "-f", "--machines=2")
     expect("no cluster in /nowhere" in said, said)
+
+
+def case_rules_for_all_commands(keelson: Keelson) -> None:
+    """What lists or reports has -o json, and every duration has one syntax."""
+    needed = {"join": ["192.0.2.1"], "service": ["s"], "token": ["create"], "history": ["restore", "--to=1", "-na"],
+              "preview": ["check"]}
+    reporting, durations = set(), 0
+    for command in keelson.run("__complete", "").split():
+        said = keelson.run("help", command)
+        if re.search(r"\b(list|status|doctor|version|history|preview)\b", said.splitlines()[0]) or "--list" in flags_in(said):
+            expect(re.search(r"^  -o, --output FORMAT .*json", said, re.M), f"{command} has no JSON")
+            words = ["check"] if command == "preview" else []
+            expect("--output" in keelson.run(command, *words, "-o", "xml", status=2), command)
+            reporting.add(command)
+        expect(not re.search(r"^  --\S+ SECONDS|^  --\S*(timeout|wait|ttl) (?!DURATION)", said, re.M), said)
+        for flag in re.findall(r"^  (--\S+) DURATION", said, re.M):
+            # The same function reads them all. A valid one would start the command's work.
+            refusal = keelson.run(command, *needed.get(command, []), f"{flag}=1fortnight", status=2)
+            expect(f'{flag}: "1fortnight" is not a duration from' in refusal, refusal)
+            durations += 1
+    expect(len(reporting) == 13 and durations == 9, (reporting, durations))
+    for words in ["addons", "enable", "dns"], ["certs", "renew"], ["secrets", "rotate-key"], ["node", "add"], ["backup", "b"]:
+        expect("--output has no effect" in keelson.run(*words, "-ojson", status=2), words)
+
+
+def case_json_and_durations_of_a_local_cluster(keelson: Keelson) -> None:
+    version = json.loads(keelson.run("version", "-o", "json"))
+    expect(keelson.run("version") == "keelson, Kubernetes {kubernetesVersion}\nKeelson {version}\n".format(**version), version)
+    folder = f"{keelson.folder}/c"
+    keelson.start(folder)
+    status = json.loads(keelson.run("status", "--dir", folder, "-o", "json"))
+    expect(status["healthy"] and {"name": "kube-apiserver", "state": "Running", "failed": False} in status["checks"], status)
+    for wait in "0", "1", "1.5s", "1w2d3h":
+        expect("not a duration" not in keelson.run("service", "none", "--dir", folder, f"--wait={wait}", status=1), wait)
+    expect("(revision " in keelson.run("history", "--dir", folder, "--since=1w"), "weeks")
+    expect("no-new-privileges" in status["confinement"]["kube-scheduler"], status)
+    keelson.run("stop", "--dir", folder)
+    status = json.loads(keelson.run("status", "--dir", folder, "-o", "json", status=7))
+    expect(not status["healthy"] and all(check["failed"] for check in status["checks"]), status)
 
 
 def case_completion(keelson: Keelson) -> None:

@@ -6,6 +6,7 @@
 #include "cluster/installed/machine/standing.h"
 #include "cluster/installed/procedures/drill.h"
 #include "cluster/script/files.h"
+#include "options.h"
 
 static const char *or_default(const char *place, const struct host *h)
 {
@@ -37,6 +38,7 @@ bool cmd_backup(const char *place, const struct backup_flags *flags)
 
 bool cmd_backup_list(const char *place, const struct backup_flags *flags)
 {
+    yyjson_mut_val *backups = jsonf("[]");
     yyjson_mut_val *names;
     const char *folder;
     struct host h;
@@ -51,10 +53,14 @@ bool cmd_backup_list(const char *place, const struct backup_flags *flags)
         const char *name = json_str(item, "");
 
         if (place_names_backup(name)) {
-            (void)printf("%s%s\n", folder, name);
+            (void)yyjson_mut_arr_append(
+                backups, jsonf("{\"path\":%s}", text_quoted(textf("%s%s", folder, name))));
         }
     }
-    return names != NULL;
+    JSON_EACH(backup, options_want_json() ? NULL : backups) {
+        (void)puts(json_str(backup, "path"));
+    }
+    return names != NULL && (!options_want_json() || options_print_json(backups));
 }
 
 static void print_content(const char *path, yyjson_mut_val *state)

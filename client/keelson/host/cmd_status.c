@@ -18,11 +18,21 @@
 #include "cmd.h"
 #include "confinement.h"
 #include "flags/release.h"
+#include "options.h"
+#include "status_json.h"
+
+static yyjson_mut_val *checks; /* the lines, if they are wanted as JSON */
 
 /* `problem` NULL: `good` is printed. */
 static bool print_line(const char *name, const char *good, const char *problem)
 {
-    (void)printf("%s: %s\n", name, problem != NULL ? problem : good);
+    const char *state = problem != NULL ? problem : good;
+
+    if (checks != NULL) {
+        status_add(checks, name, problem == NULL, state);
+    } else {
+        (void)printf("%s: %s\n", name, state);
+    }
     return problem == NULL;
 }
 
@@ -39,7 +49,7 @@ static void print_components(const struct doctor *d)
     }
 }
 
-static void print_confinement(const struct host *h)
+static yyjson_mut_val *read_confinement(const struct host *h)
 {
     yyjson_mut_val *groups = jsonf("{}");
 
@@ -48,7 +58,7 @@ static void print_confinement(const struct host *h)
             confinement_add(groups, components[id].name, manager_pid(id));
         }
     }
-    confinement_print(groups);
+    return groups;
 }
 
 static bool print_node(const struct doctor *d)
@@ -87,13 +97,17 @@ static void print_cluster(const struct doctor *d)
     FIELD_EACH(node, JSON_AS(corev1_node_list, d->nodes.body), items) {
         if (node.json != d->node.json &&
             kube_json_get(FIELD(node, metadata, labels).json, FALLBACK_LABEL) != NULL) {
-            (void)printf("flags: not applied on %s; see keelson status there\n",
-                         text_of(FIELD_TEXT(node, metadata, name)));
+            (void)print_line("flags", NULL,
+                             textf("not applied on %s; see keelson status there",
+                                   text_of(FIELD_TEXT(node, metadata, name))));
         }
     }
     if (api != NULL) {
         api_set_timeout(api, d->patience_ms);
-        addons_print_problems(d->host, api);
+        JSON_EACH_KEY(name, addons_problems(d->host, api)) {
+            (void)print_line(textf("add-on %s", json_str(name, "")), NULL,
+                             json_str(yyjson_mut_obj_iter_get_val(name), ""));
+        }
         api_close(api);
     }
 }
@@ -101,6 +115,7 @@ static void print_cluster(const struct doctor *d)
 bool cmd_host_status(void)
 {
     struct kvs_view problems = view_trim_space(files_read(HOST_PROBLEMS));
+    const char *certificates;
     struct doctor d;
     struct host h;
     bool ok;
@@ -110,19 +125,27 @@ bool cmd_host_status(void)
     if (!host_load(&h)) {
         return false;
     }
-    (void)printf("%s %s at %s\n", h.is_server ? "server" : "worker", h.name, h.address);
+    if (options_want_json()) {
+        checks = jsonf("[]");
+    } else {
+        (void)printf("%s %s at %s\n", h.is_server ? "server" : "worker", h.name, h.address);
+    }
     if (host_is_pending(&h)) {
         return fail("keelson %s has not finished", h.pending);
     }
-    (void)printf("version: %s (%s)\n", release_version(), programs_current());
+    (void)print_line("version", textf("%s (%s)", release_version(), programs_current()), NULL);
     if (*h.previous == '\0' && *h.last_upgrade.problem != '\0') {
-        (void)printf("last upgrade: failed (%s)\n", h.last_upgrade.problem);
+        (void)print_line("last upgrade", NULL, textf("failed (%s)", h.last_upgrade.problem));
     }
     d = doctor_examine(&h, DOCTOR_QUICK);
     print_components(&d);
     ok = print_node(&d);
-    (void)print_line("certificates", d.certificates != NULL ? d.certificates : "not checked", NULL);
-    print_confinement(&h);
+    certificates = d.certificates != NULL ? d.certificates : "not checked";
+    (void)print_line("certificates", certificates,
+                     view_starts_with(view_str(certificates), "valid ") ? NULL : certificates);
+    if (checks == NULL) {
+        confinement_print(read_confinement(&h));
+    }
     if (fallback_is_active(&h)) {
         ok = print_line("flags", NULL,
                         textf("not applied; see %s", system_log_command(COMPONENT_AGENT)));
@@ -140,6 +163,13 @@ bool cmd_host_status(void)
     ok = print_line("sync", "no errors",
                     problems.len == 0 ? NULL : textf("failed\n%s", text_of(problems))) &&
          ok;
+    ok = ok && yyjson_mut_arr_size(d.findings) == 0;
+    if (checks != NULL) {
+        yyjson_mut_val *result = status_result(h.name, ok, checks, read_confinement(&h));
+
+        json_set(result, "findings", d.findings);
+        return options_print_json(result) && ok;
+    }
     finding_print_all(stdout, d.findings);
-    return ok && yyjson_mut_arr_size(d.findings) == 0;
+    return ok;
 }

@@ -1,7 +1,6 @@
 /* The commands for a cluster that is installed on this machine: their flags and help texts. */
 #include <stdlib.h>
 
-#include "base/duration.h"
 #include "cluster/doctor/doctor.h"
 #include "cluster/installed/identity/token.h"
 #include "cluster/installed/machine/programs.h"
@@ -15,7 +14,6 @@
 #include "cluster/installed/procedures/rollout.h"
 #include "cluster/installed/procedures/rotation.h"
 #include "cluster/installed/procedures/sync.h"
-#include "cluster/installed/state/spelling.h"
 #include "cluster/migrate/migration.h"
 #include "cluster/migrate/snapshot.h"
 #include "cluster/migrate/takeover.h"
@@ -23,6 +21,7 @@
 #include "cmd.h"
 #include "cmd_backup.h"
 #include "manage.h"
+#include "options.h"
 #include "subcommand.h"
 
 #define DAY_MS (24ULL * 3600 * 1000)
@@ -37,7 +36,6 @@ static struct {
     struct flag_list allowed_nodes;
     struct backup_flags backup;
     struct migrate_flags migrate;
-    const char *output;
     const char *report;
     const char *verify;
     const char *drill;
@@ -70,24 +68,6 @@ static int status_of(bool ok)
 static bool is_word(const char *const *words, size_t n_words, const char *word)
 {
     return n_words == 1 && text_is(words[0], word);
-}
-
-/* False after a usage error, which it prints. `text` may be NULL. */
-static bool read_duration(const char *flag, const char *text, uint64_t least_ms, uint64_t *ms)
-{
-    return text == NULL ||
-           (duration_parse_ms(spelling_duration(text), 365 * DAY_MS, ms) && *ms >= least_ms) ||
-           fail("--%s: %s is not a duration from %s to 8760h", flag, text_quoted(text),
-                least_ms > 0 ? "1s" : "0");
-}
-
-static bool read_format(bool *ret_is_json)
-{
-    const char *format = given.output != NULL ? given.output : "text";
-
-    *ret_is_json = text_is(format, "json");
-    return *ret_is_json || text_is(format, "text") ||
-           fail("--output: %s is neither text nor json", text_quoted(format));
 }
 
 static bool check_setup(void)
@@ -205,8 +185,8 @@ static int run_init(const char *const *words, size_t n_words)
         o.token = getenv("KEELSON_TOKEN");
     }
     if (!user_flags_emulate(&given.settings.extra_config, given.emulated_version) ||
-        !read_duration("token-ttl", given.ttl, 1000, &ttl_ms) ||
-        !read_duration("wait", given.wait, 0, &o.wait_ms)) {
+        !options_duration("token-ttl", given.ttl, 1000, &ttl_ms) ||
+        !options_duration("wait", given.wait, 0, &o.wait_ms)) {
         return SUBCOMMAND_USAGE;
     }
     if ((o.token == NULL && (o.servers != NULL || given.ttl != NULL)) ||
@@ -258,7 +238,7 @@ static int run_join(const char *const *words, size_t n_words)
     if (n_words != 1) {
         return subcommand_usage(&join_command);
     }
-    return read_duration("wait", given.wait, 0, &o.wait_ms)
+    return options_duration("wait", given.wait, 0, &o.wait_ms)
                ? status_of(join_run(&o) && check_setup())
                : SUBCOMMAND_USAGE;
 }
@@ -322,7 +302,7 @@ static int run_migrate(const char *const *words, size_t n_words)
         return subcommand_usage(&migrate_command);
     }
     given.migrate.wait_ms = MIGRATION_WAIT_MS;
-    if (!read_duration("wait", given.wait, 0, &given.migrate.wait_ms)) {
+    if (!options_duration("wait", given.wait, 0, &given.migrate.wait_ms)) {
         return SUBCOMMAND_USAGE;
     }
     given.migrate.ignored = ignored_names();
@@ -349,7 +329,7 @@ static const struct flag token_flags[] = {
     {NULL, "ttl", FLAG_STRING, &given.ttl, "DURATION", "create: how long it is valid (24h)"},
     {NULL, "allow-node", FLAG_LIST, &given.allowed_nodes, "NAME",
      "create: it may also become this existing worker; may be repeated"},
-    {NULL, "output", FLAG_STRING, &given.output, "FORMAT", "create, generate: text or json (text)"},
+    FLAG_OUTPUT("create, generate, list: "),
 };
 
 static const struct subcommand token_command;
@@ -358,9 +338,9 @@ static int run_token(const char *const *words, size_t n_words)
 {
     uint64_t ttl_ms = (uint64_t)TOKEN_DEFAULT_S * 1000;
     bool is_for_create = given.ttl != NULL || given.control_plane || given.allowed_nodes.n > 0;
-    bool as_json;
+    bool as_json = options_want_json();
 
-    if (!read_format(&as_json) || !read_duration("ttl", given.ttl, 1000, &ttl_ms)) {
+    if (!options_duration("ttl", given.ttl, 1000, &ttl_ms)) {
         return SUBCOMMAND_USAGE;
     }
     if (is_word(words, n_words, "generate") && !is_for_create) {
@@ -375,7 +355,7 @@ static int run_token(const char *const *words, size_t n_words)
         return status_of(manage_create_token(given.control_plane, (int64_t)(ttl_ms / 1000),
                                              &given.allowed_nodes, as_json));
     }
-    if (is_for_create || given.output != NULL) {
+    if (is_for_create || (n_words == 2 && options_output != NULL)) {
         return subcommand_usage(&token_command);
     }
     if (n_words == 2 && text_is(words[0], "delete")) {
@@ -397,7 +377,7 @@ static const struct subcommand token_command = {
     .max_words = 2,
     .flags = token_flags,
     .n_flags = ARRAY_LEN(token_flags),
-    .letters = (const struct flag_letter[]){{'o', "output"}, {0, NULL}},
+    .letters = options_letters,
     .run = run_token};
 
 static const struct flag reset_flags[] = {
@@ -493,22 +473,17 @@ static const struct subcommand adopt_command = {
 /* --- maintenance ------------------------------------------------------------------------------ */
 
 static const struct flag doctor_flags[] = {
-    {NULL, "output", FLAG_STRING, &given.output, "FORMAT", "text or json (text)"},
+    FLAG_OUTPUT(""),
     {NULL, "report", FLAG_STRING, &given.report, "FILE",
      "also write a new file for a bug report: settings and logs, without secrets"},
 };
 
 static int run_doctor(const char *const *words, size_t n_words)
 {
-    bool as_json;
-
     (void)words;
     (void)n_words;
-    if (!read_format(&as_json)) {
-        return SUBCOMMAND_USAGE;
-    }
     programs_delegate();
-    return cmd_doctor(as_json, given.report) ? 0 : 1;
+    return cmd_doctor(options_want_json(), given.report) ? 0 : 1;
 }
 
 static const struct subcommand doctor_command = {
@@ -519,13 +494,25 @@ static const struct subcommand doctor_command = {
                    "without findings.",
     .flags = doctor_flags,
     .n_flags = ARRAY_LEN(doctor_flags),
-    .letters = (const struct flag_letter[]){{'o', "output"}, {0, NULL}},
+    .letters = options_letters,
     .run = run_doctor};
+
+static const struct flag list_flags[] = {FLAG_OUTPUT("list: ")};
+static const struct flag status_flags[] = {FLAG_OUTPUT("status: ")};
+
+/* `word` is the argument that the command has by default. */
+static bool check_output(const char *const *words, size_t n_words, const char *word)
+{
+    return n_words == 0 || is_word(words, n_words, word) || options_refuse_output();
+}
 
 static const struct subcommand addons_command;
 
 static int run_addons(const char *const *words, size_t n_words)
 {
+    if (!check_output(words, n_words, "list")) {
+        return SUBCOMMAND_USAGE;
+    }
     programs_delegate();
     if (n_words == 2 && (text_is(words[0], "enable") || text_is(words[0], "disable"))) {
         return status_of(manage_set_addon(words[1], text_is(words[0], "enable")));
@@ -541,12 +528,18 @@ static const struct subcommand addons_command = {
     .description = "Run this on a server. Your own manifests belong in /etc/keelson/manifests.",
     .words = ARGS("list", "enable", "disable"),
     .max_words = 2,
+    .flags = list_flags,
+    .n_flags = ARRAY_LEN(list_flags),
+    .letters = options_letters,
     .run = run_addons};
 
 static const struct subcommand certs_command;
 
 static int run_certs(const char *const *words, size_t n_words)
 {
+    if (!check_output(words, n_words, "list")) {
+        return SUBCOMMAND_USAGE;
+    }
     programs_delegate();
     if (is_word(words, n_words, "renew")) {
         return status_of(manage_renew_certificates());
@@ -567,12 +560,18 @@ static const struct subcommand certs_command = {
                    "kubeconfigs and tokens for joining stop working. No pod is restarted.",
     .words = ARGS("list", "renew", "rotate-ca"),
     .max_words = 1,
+    .flags = list_flags,
+    .n_flags = ARRAY_LEN(list_flags),
+    .letters = options_letters,
     .run = run_certs};
 
 static const struct subcommand secrets_command;
 
 static int run_secrets(const char *const *words, size_t n_words)
 {
+    if (!check_output(words, n_words, "status")) {
+        return SUBCOMMAND_USAGE;
+    }
     programs_delegate();
     if (is_word(words, n_words, "rotate-key")) {
         return status_of(rotation_run(ROTATION_ENCRYPTION, false));
@@ -589,6 +588,9 @@ static const struct subcommand secrets_command = {
                    "removes the old one.",
     .words = ARGS("status", "rotate-key"),
     .max_words = 1,
+    .flags = status_flags,
+    .n_flags = ARRAY_LEN(status_flags),
+    .letters = options_letters,
     .run = run_secrets};
 
 static const struct subcommand keys_command;
@@ -653,6 +655,7 @@ static const struct flag backup_flags[] = {
     FLAG_S3_ENDPOINT,
     FLAG_S3_REGION,
     FLAG_S3_CA,
+    FLAG_OUTPUT("with --list: "),
 };
 
 static const struct subcommand backup_command;
@@ -674,6 +677,9 @@ static int run_backup(const char *const *words, size_t n_words)
 {
     if (backup_flags_conflict(n_words) || is_word(words, n_words, "")) {
         return subcommand_usage(&backup_command);
+    }
+    if (!given.list && !options_refuse_output()) {
+        return SUBCOMMAND_USAGE;
     }
     if (given.verify != NULL) {
         return status_of(cmd_backup_verify(given.verify, &given.backup));
@@ -707,6 +713,7 @@ static const struct subcommand backup_command = {
     .max_words = 1,
     .flags = backup_flags,
     .n_flags = ARRAY_LEN(backup_flags),
+    .letters = options_letters,
     .run = run_backup};
 
 static const struct flag restore_flags[] = {

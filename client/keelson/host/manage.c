@@ -14,6 +14,7 @@
 #include "cluster/installed/services/services.h"
 #include "cluster/installed/state/keys.h"
 #include "cluster/plan/paths.h"
+#include "options.h"
 
 enum { DAY_S = 24 * 3600 };
 
@@ -68,8 +69,19 @@ bool manage_list_tokens(void)
 {
     struct host h;
     struct api *api = open_as_server(&h);
+    yyjson_mut_val *tokens = api != NULL ? token_list(api) : NULL;
 
-    return close_with(api, api != NULL && token_print_all(api));
+    if (tokens == NULL || options_want_json()) {
+        return close_with(api, tokens != NULL && options_print_json(tokens));
+    }
+    (void)printf("%-8s %-8s %s\n", "ID", "FOR", "EXPIRES");
+    JSON_EACH(token, tokens) {
+        const char *expires = json_str(token, "expires");
+
+        (void)printf("%-8s %-8s %s\n", json_str(token, "id"), json_str(token, "role"),
+                     *expires != '\0' ? expires : "never");
+    }
+    return close_with(api, true);
 }
 
 bool manage_delete_token(const char *id)
@@ -84,13 +96,26 @@ bool manage_list_addons(void)
 {
     struct host h;
     struct api *api = open_as_server(&h);
-
     const struct cluster_state *cluster = api == NULL ? NULL : shared_get_cluster(api);
+    yyjson_mut_val *addons = jsonf("[]");
+    bool ok;
 
-    if (cluster != NULL) {
-        h.cluster = *cluster;
+    if (cluster == NULL) {
+        return close_with(api, false);
     }
-    return close_with(api, cluster != NULL && addons_print(&h, api));
+    h.cluster = *cluster;
+    ok = addons_list(&h, api, addons);
+    if (options_want_json()) {
+        return close_with(api, options_print_json(addons) && ok);
+    }
+    (void)printf("%-15s %-9s %s\n", "NAME", "ENABLED", "STATUS");
+    JSON_EACH(addon, addons) {
+        bool is_enabled = kube_json_get_bool(addon, "enabled");
+
+        (void)printf("%-15s %-9s %s\n", json_str(addon, "name"), is_enabled ? "yes" : "no",
+                     is_enabled ? json_str(addon, "status") : "-");
+    }
+    return close_with(api, ok);
 }
 
 bool manage_set_addon(const char *name, bool is_enabled)
@@ -114,12 +139,32 @@ bool manage_set_addon(const char *name, bool is_enabled)
                           printf("%s is %s.\n", name, is_enabled ? "enabled" : "disabled") > 0);
 }
 
+/* An unreadable one has no date. */
+static yyjson_mut_val *certificates_as_json(const struct host *h)
+{
+    yyjson_mut_val *list = jsonf("[]");
+
+    JSON_EACH(entry, certificates_list(h)) {
+        int64_t expires_s = kube_json_get_int(entry, "expires", 0);
+        yyjson_mut_val *item = jsonf("{\"name\":%s}", text_quoted(json_str(entry, "name")));
+
+        if (expires_s != 0) {
+            json_set_str(item, "expires", text_time(expires_s));
+        }
+        (void)yyjson_mut_arr_append(list, item);
+    }
+    return list;
+}
+
 bool manage_list_certificates(void)
 {
     struct host h;
 
     if (!host_load(&h)) {
         return false;
+    }
+    if (options_want_json()) {
+        return options_print_json(certificates_as_json(&h));
     }
     (void)printf("%-26s %-21s %s\n", "NAME", "EXPIRES", "DAYS LEFT");
     JSON_EACH(entry, certificates_list(&h)) {
@@ -140,6 +185,28 @@ bool manage_renew_certificates(void)
            services_wait(&h) && printf("Renewed the certificates of %s.\n", h.name) > 0;
 }
 
+static bool is_inherited(const struct keys *keys)
+{
+    return json_find(keys->inherited, "encrypts") != NULL ||
+           json_find(keys->inherited, "whole") != NULL;
+}
+
+static yyjson_mut_val *encryption_as_json(const struct keys *keys)
+{
+    yyjson_mut_val *result =
+        jsonf("{\"inheritedKeysEncrypt\":%s,\"keys\":[]}", is_inherited(keys) ? "true" : "false");
+    bool encrypts = !is_inherited(keys);
+
+    JSON_EACH(key, keys->encryption) {
+        (void)yyjson_mut_arr_append(json_find(result, "keys"),
+                                    jsonf("{\"name\":%s,\"encrypts\":%s}",
+                                          text_quoted(json_str(key, "name")),
+                                          encrypts ? "true" : "false"));
+        encrypts = false;
+    }
+    return result;
+}
+
 bool manage_list_encryption(void)
 {
     struct host h;
@@ -150,8 +217,10 @@ bool manage_list_encryption(void)
     if (keys == NULL) {
         return false;
     }
-    if (json_find(keys->inherited, "encrypts") != NULL ||
-        json_find(keys->inherited, "whole") != NULL) {
+    if (options_want_json()) {
+        return options_print_json(encryption_as_json(keys));
+    }
+    if (is_inherited(keys)) {
         return printf("The keys from before the migration encrypt Secrets.\n") > 0;
     }
     if (json_find(keys->inherited, "providers") != NULL) {

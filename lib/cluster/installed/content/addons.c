@@ -343,32 +343,36 @@ static const char *addon_status(struct api *api, enum addon addon)
     return addons[addon].space == NULL ? "ready" : pods_status(api, addon);
 }
 
-bool addons_print(const struct host *h, struct api *api)
+bool addons_list(const struct host *h, struct api *api, yyjson_mut_val *list)
 {
     bool ok = true;
 
-    (void)printf("%-15s %-9s %s\n", "NAME", "ENABLED", "STATUS");
     for (enum addon i = 0; i < ADDON_COUNT; i++) {
-        const char *status = "-";
+        yyjson_mut_val *item = jsonf("{\"name\":\"%s\",\"enabled\":%s}", addons[i].name,
+                                     is_enabled(h, i) ? "true" : "false");
 
         if (is_enabled(h, i)) {
-            status = ok ? addon_status(api, i) : NULL;
+            const char *status = ok ? addon_status(api, i) : NULL;
+
             ok = status != NULL;
+            json_set_str(item, "status", ok ? status : "unknown");
         }
-        (void)printf("%-15s %-9s %s\n", addons[i].name, is_enabled(h, i) ? "yes" : "no",
-                     status == NULL ? "unknown" : status);
+        (void)yyjson_mut_arr_append(list, item);
     }
     return ok;
 }
 
-void addons_print_problems(const struct host *h, struct api *api)
+yyjson_mut_val *addons_problems(const struct host *h, struct api *api)
 {
+    yyjson_mut_val *problems = jsonf("{}");
+
     for (enum addon i = 0; i < ADDON_COUNT; i++) {
         const char *status =
             is_enabled(h, i) && addons[i].object != NULL ? addon_status(api, i) : NULL;
 
         if (status != NULL && !view_starts_with(view_str(status), "ready")) {
-            (void)printf("add-on %s: %s\n", addons[i].name, status);
+            json_set_str(problems, addons[i].name, status);
         }
     }
+    return problems;
 }

@@ -16,10 +16,11 @@ bool addons_sync(const struct host *h, struct api *api, bool may_wait);
 bool addons_set(struct host *h, struct api *api, const char *name, bool is_on);
 /* Enables helm, unless the user has disabled it or has installed another controller. */
 bool addons_offer_helm(struct host *h, struct api *api);
-/* Prints the table of `keelson addons list`. An add-on that is not ready is no error. */
-bool addons_print(const struct host *h, struct api *api);
-/* Prints a line of `keelson status` for each enabled add-on that is not ready. */
-void addons_print_problems(const struct host *h, struct api *api);
+/* Appends {name, enabled, status} for each add-on; a disabled one has no status. An add-on that is
+ * not ready is no error. After an error, the status of the remaining ones is "unknown". */
+bool addons_list(const struct host *h, struct api *api, yyjson_mut_val *list);
+/* {NAME: status} of the enabled add-ons that are not ready. */
+yyjson_mut_val *addons_problems(const struct host *h, struct api *api);
 
 /* Takes the mark of the default class off those in `set` where another class has it. */
 bool addons_keep_defaults(struct api *api, const struct apply_set *set);

@@ -235,25 +235,31 @@ static bool is_for_joining(yyjson_mut_val *secret)
            text_is(secret_field(secret, "auth-extra-groups"), ROLES_JOINERS);
 }
 
-bool token_print_all(struct api *api)
+yyjson_mut_val *token_list(struct api *api)
 {
     struct api_response r = list_tokens(api);
+    yyjson_mut_val *tokens = jsonf("[]");
 
     if (!r.ok) {
-        return fail("cannot list tokens: %s", r.message);
+        (void)fail("cannot list tokens: %s", r.message);
+        return NULL;
     }
-    (void)printf("%-8s %-8s %s\n", "ID", "FOR", "EXPIRES");
     JSON_EACH(secret, kube_json_get(r.body, "items")) {
-        const char *id = secret_field(secret, "token-id");
         const char *expires = secret_field(secret, "expiration");
+        yyjson_mut_val *token = jsonf("{}");
 
-        if (is_for_joining(secret) && strspn(expires, "0123456789-:TZ") == strlen(expires)) {
-            (void)printf("%-8s %-8s %s\n", id,
-                         *secret_field(secret, "keelson-key") != '\0' ? "server" : "worker",
-                         *expires != '\0' ? expires : "never");
+        if (!is_for_joining(secret) || strspn(expires, "0123456789-:TZ") != strlen(expires)) {
+            continue;
         }
+        json_set_str(token, "id", secret_field(secret, "token-id"));
+        json_set_str(token, "role",
+                     *secret_field(secret, "keelson-key") != '\0' ? "server" : "worker");
+        if (*expires != '\0') {
+            json_set_str(token, "expires", expires);
+        }
+        (void)yyjson_mut_arr_append(tokens, token);
     }
-    return true;
+    return tokens;
 }
 
 bool token_delete(struct api *api, const char *id)

@@ -35,7 +35,8 @@ yyjson_mut_val *token_claim_vacant(yyjson_mut_val *nodes);
 bool token_may_become(struct api *api, yyjson_mut_val *node);
 /* The cluster's keys, for a server's token. `api` authenticates with that token. */
 struct keys *token_get_keys(struct api *api, const struct token *token);
-bool token_print_all(struct api *api);
+/* [{id, role, expires}], without `expires` if it never does. NULL after an error. */
+yyjson_mut_val *token_list(struct api *api);
 /* `id` may be a whole token. */
 bool token_delete(struct api *api, const char *id);
 bool token_delete_all(struct api *api);
