@@ -4,6 +4,7 @@
  * renewal. OLD_CERT in the input stands for an outdated certificate in base64. */
 #include "base/error.h"
 #include "cluster/local/kubeconfig.h"
+#include "cluster/local/roster.h"
 #include "cluster/script/plugin.h"
 #include "cluster/script/upstream.h"
 #include "input.h"
@@ -33,6 +34,19 @@ bool plugin_apply(yyjson_mut_val *user, yyjson_mut_val *cluster, int64_t *expire
     (void)cluster;
     *expires_s = INT64_MAX;
     return json_find(user, "exec") == NULL;
+}
+
+const char *roster_name_of(const char *dir)
+{
+    (void)dir;
+    return NULL;
+}
+
+const char *roster_file(const char *dir, const char *ending)
+{
+    (void)dir;
+    (void)ending;
+    return NULL;
 }
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names */
@@ -137,11 +151,10 @@ static void check_merge(void)
 {
     static const char *const lists[] = {"clusters", "users", "contexts"};
     yyjson_mut_val *before = read_tree();
-    char file[CLUSTER_PATH_MAX];
     struct kvs_error error = {0};
     yyjson_mut_val *after;
 
-    if (kubeconfig_merge(&world.ours, file, &error) != 0) {
+    if (kubeconfig_merge(&world.ours, kubeconfig_of_user(&world.ours), &error) != 0) {
         kvs_assert(error.msg[0] != '\0' && kube_json_equal(before, read_tree()));
         return;
     }
