@@ -36,7 +36,7 @@ KVS_MUST_USE int node_connect(const struct node *n, struct kvs_error *error);
 /* node_proxy.c: a part of node_connect. `machine` is the machine's network namespace. */
 KVS_MUST_USE int node_use_proxy(const struct node *n, int machine, struct kvs_error *error);
 
-/* node_places.c: folders of its own. */
+/* node_places.c: the node's private directories. */
 KVS_MUST_USE int node_mount(const struct node *n, struct kvs_error *error);
 /* Afterwards, every few seconds. It needs scratch memory only when something has changed. */
 void node_follow_machine(const struct node *n);

@@ -132,7 +132,7 @@ static const char *name_of(yyjson_mut_val *images, const char *digest)
     return NULL;
 }
 
-/* Each is there by its name, and again by its hashes. */
+/* containerd lists each image by its name and also by its digests. */
 static bool runtime_print(bool as_json)
 {
     yyjson_mut_val *images = runtime_list();

@@ -192,7 +192,7 @@ void loopback_start_beside(const struct cluster *c)
     if (count_addresses(c) == 0 || fork() != 0) {
         return;
     }
-    /* Whoever waits for the start reads the standard output to its end. */
+    /* The process that waits for the start reads standard output until end of file. */
     (void)dup2(STDERR_FILENO, STDOUT_FILENO);
     (void)close(c->record);
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent) {
