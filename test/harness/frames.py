@@ -33,6 +33,9 @@ class Relay:
         self.connections = 0
         self.cuts_at: list[bytes] = []  # each ends the first connection that sends it
         self.sent: list[tuple[int, bytes]] = []
+        self.held: list[tuple[socket.socket, bytes]] = []
+        self._holds = b""
+        self._lock = threading.Lock()
 
     def __enter__(self) -> "Relay":
         threading.Thread(target=self._accept, daemon=True).start()
@@ -45,11 +48,21 @@ class Relay:
     def payloads(self, kind: int) -> list[bytes]:
         return [payload for one, payload in self.sent if one == kind]
 
+    def hold(self, text: bytes) -> None:
+        """Sends the frames that it has held back, and from now on holds back those that contain `text`, unless that is empty."""
+        with self._lock:
+            for server, frame in self.held:
+                with contextlib.suppress(OSError):
+                    server.sendall(frame)
+            self.held, self._holds = [], text
+
     def _accept(self) -> None:
         with contextlib.suppress(OSError):
             while True:
                 client = self.listener.accept()[0]
                 server = socket.create_connection(("127.0.0.1", self.target))
+                for side in client, server:
+                    side.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                 self.connections += 1
                 for direction in (self._up, self._down):
                     threading.Thread(target=direction, args=(client, server), daemon=True).start()
@@ -62,8 +75,11 @@ class Relay:
                 if self.cuts_at and self.cuts_at[0] in payload:
                     del self.cuts_at[0]
                     break
-                if kind != PING or not self.drops_pings:
-                    server.sendall(header + payload)
+                with self._lock:
+                    if self._holds and kind == DATA and self._holds in payload:
+                        self.held.append((server, header + payload))
+                    elif kind != PING or not self.drops_pings:
+                        server.sendall(header + payload)
             server.shutdown(socket.SHUT_RDWR)
 
     @staticmethod

@@ -88,7 +88,8 @@ static void feeding_start(struct feeding *f, struct script *s)
     loop_timer_init(f->loop, &f->late, feeding_late);
     assert_int_equal(kube_store_new(f->loop, script_client(s->endpoint), &f->store), 0);
     assert_int_equal(kube_cache_init(&f->cache, r, 16), 0);
-    f->target = (struct kube_feed_target){view_str("/registry/configmaps/"), &f->cache};
+    f->target =
+        (struct kube_feed_target){.prefix = view_str("/registry/configmaps/"), .cache = &f->cache};
     assert_int_equal(
         kube_feed_open(f->loop, f->store, view_str("/registry/"), &f->target, 1, NULL, &f->feed),
         0);

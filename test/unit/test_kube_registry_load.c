@@ -113,7 +113,8 @@ static void ignore(struct kube_cache_wait *w)
 static void load_events(struct loop *loop, struct kube_feed *first)
 {
     struct kube_cache cache;
-    const struct kube_feed_target target = {view_str("/registry/events/"), &cache};
+    const struct kube_feed_target target = {.prefix = view_str("/registry/events/"),
+                                            .cache = &cache};
     struct kube_cache_wait request = {.cb = ignore};
     struct kube_feed *feed;
 
@@ -137,7 +138,8 @@ static void load_events(struct loop *loop, struct kube_feed *first)
 static void load_secrets_then_events(struct kvs_client *client)
 {
     struct kube_cache cache;
-    const struct kube_feed_target target = {view_str("/registry/secrets/"), &cache};
+    const struct kube_feed_target target = {.prefix = view_str("/registry/secrets/"),
+                                            .cache = &cache};
     struct kube_store *store;
     struct kube_feed *feed;
     struct loop *loop;
@@ -150,7 +152,7 @@ static void load_secrets_then_events(struct kvs_client *client)
     kube_feed_on_ready(feed, stop, loop);
     loop_run(loop);
     assert_int_equal(cache.objects.count, KEYS);
-    /* Two passes over each page, and one page of services. Events are not even counted. */
+    /* Two passes over each page. Events and services are not even counted. */
     assert_in_range(n_fetched, 2 * KEYS, 3 * KEYS);
     assert_in_range(n_counted, 1, 2 * KEYS);
     load_events(loop, feed);

@@ -18,6 +18,7 @@
 #include "kube/api/forward/peers.h"
 #include "kube/api/api_flow.h"
 #include "kube/api/api_history.h"
+#include "kube/api/api_loading.h"
 #include "kube/api/hooks/hook.h"
 #include "kube/api/users/login.h"
 #include "kube/api/api_plugins.h"
@@ -212,7 +213,8 @@ static void api_proceed(struct api_call *c)
     struct kube_status status;
     int err;
 
-    if (!api_passes(c, api_may, api_proceed) || api_late_refuse(c) || api_open_path(c) ||
+    if (api_loading_refuse(c) || !api_passes(c, api_may, api_proceed) ||
+        api_loading_refuse_unguarded(c) || api_late_refuse(c) || api_open_path(c) ||
         api_issuer(c) || api_body_is_missing(c) || api_extension(c) || api_peer(c)) {
         return;
     }
@@ -279,7 +281,7 @@ static void api_handle(void *ctx, struct rpc_call *call)
     if (api_audit_assign_id(c) != 0) {
         rpc_fail(call, RPC_RESOURCE_EXHAUSTED, "out of memory");
     } else if (c->api->browsers == NULL || !api_browsers_handle(c->api->browsers, call)) {
-        api_arrived(c);
+        api_loading_enter(c);
     }
 }
 
@@ -482,6 +484,7 @@ int kube_api_open(const struct kube_api_options *options,
     api_metrics_init(&api->metrics);
     list_init(&api->asks);
     list_init(&api->downloads);
+    api_loading_init(api, options->is_early, api_arrived);
     err = api_auth_new(options, &api->auth, error);
     if (err == 0) {
         err = api_login_new(api, options, &api->auth->login, error);
@@ -587,6 +590,7 @@ void kube_api_close(struct kube_api *api, unsigned grace_ms, void (*cb)(void *ct
     api->close_ctx = ctx;
     loop_task_init(&api->closed, api_closed_cb);
     api_follow_close(&api->definitions);
+    api_loading_stop(api);
     api_watch_stop(api);
     relay_set_stop(&api->relays);
     api_usage_stop(api->usage);

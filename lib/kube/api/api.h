@@ -134,17 +134,21 @@ struct kube_api_options {
     const struct kube_admission_config *admission; /* NULL: the default plugins */
     unsigned streams_max;                          /* of an HTTP/2 connection; 0: the default */
     unsigned watch_timeout_s; /* a watch without its own lasts this to twice this; 0: the default */
+    bool is_early; /* until kube_api_serve_all, it serves only what needs no pods or workloads */
     struct kube_login_options login;
     struct kube_decision_options decisions; /* flags.modes NULL: Node, RBAC */
 };
 
-/* Listens. The registry is ready. Borrows it and log. KVS_E_ADDRESS, KVS_E_TLS, KVS_E_NOMEM, in
- * words in `error`. */
+/* Listens. The registry is ready, or with `is_early` has its early caches. Borrows it and log.
+ * KVS_E_ADDRESS, KVS_E_TLS, KVS_E_NOMEM, in words in `error`. */
 KVS_MUST_USE int kube_api_open(const struct kube_api_options *options,
                                struct kube_api **ret_api,
                                struct kvs_error *error);
 
 uint16_t kube_api_port(const struct kube_api *api);
+
+/* Ends `is_early`: the registry is ready, and has the initial objects. */
+void kube_api_serve_all(struct kube_api *api);
 
 /* Everything around the server is set up: /readyz and /healthz may pass. */
 void kube_api_started(struct kube_api *api);

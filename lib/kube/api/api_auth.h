@@ -36,7 +36,7 @@ struct api_auth {
     struct log *log;
 };
 
-/* The registry's caches are loaded. Errors of files in words in `error`; KVS_E_NOMEM. */
+/* The registry's early caches are loaded. Errors of files in words in `error`; KVS_E_NOMEM. */
 KVS_MUST_USE int api_auth_new(const struct kube_api_options *options,
                               struct api_auth **ret_auth,
                               struct kvs_error *error);

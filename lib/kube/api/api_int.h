@@ -8,6 +8,7 @@
 #include "kube/api/api_metrics.h"
 #include "kube/access/flow/flow.h"
 #include "kube/object/json/json_indent.h"
+#include "kube/storage/registry/loading.h"
 #include "kube/storage/registry/scan.h"
 #include "kube/api/relay/relay.h"
 #include "kube/api/upkeep/follow.h"
@@ -35,6 +36,18 @@ struct api_limit {
     unsigned max; /* 0: any number */
 };
 
+/* api_loading.h */
+struct api_loading {
+    struct list held; /* struct api_wait.node */
+    struct list due;  /* likewise; about to be tried again */
+    size_t n_held;    /* in both */
+    struct kube_loading_wait more;
+    struct loop_task release;
+    struct loop_timer timer;
+    void (*go)(struct api_call *c);
+    bool is_early;
+};
+
 struct kube_api {
     struct loop *loop;
     struct kube_audit audit;
@@ -49,6 +62,7 @@ struct kube_api {
     struct net_addr self; /* where it reaches itself */
     struct list watches;  /* struct api_watch.node */
     struct api_follow definitions;
+    struct api_loading loading;
     struct kube_health_ports health_ports;
     const char *version; /* as in the options */
     struct api_openapi *openapi;

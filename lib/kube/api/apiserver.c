@@ -79,9 +79,10 @@ struct apiserver {
     struct store_loss store_loss;
     struct audit_webhook *audit_webhook; /* NULL: none, or not yet */
     struct audit_policy *audit;          /* NULL: nothing is recorded */
-    struct loop_timer delay;             /* until it stops */
-    bool creating;    /* the initial objects or the manifests, through the registry */
-    bool close_waits; /* for the end of that */
+    struct kube_loading_wait loading;
+    struct loop_timer delay; /* until it stops */
+    bool creating;           /* the initial objects or the manifests, through the registry */
+    bool close_waits;        /* for the end of that */
     bool stopping;
     unsigned n_retries;
     int status;
@@ -309,6 +310,9 @@ static void apiserver_stop(struct apiserver *s, int status)
     if (s->stopping) {
         return;
     }
+    if (s->loading.cb != NULL) {
+        list_remove(&s->loading.node);
+    }
     loop_timer_stop(&s->delay);
     kube_compactor_stop(&s->compactor);
     store_loss_stop(&s->store_loss);
@@ -376,7 +380,7 @@ static const char *apiserver_public_file(const struct apiserver *s)
                : s->paths.token_public;
 }
 
-static int apiserver_serve(struct apiserver *s)
+static int apiserver_open_api(struct apiserver *s)
 {
     const struct paths *p = &s->paths;
     const struct kube_apiserver_options *given = s->options;
@@ -429,11 +433,41 @@ static int apiserver_serve(struct apiserver *s)
         .tracing = given->tracing,
         .kubelet_address_types = given->kubelet_address_types,
         .issuer = s->options->issuer,
+        .is_early = true,
         .login = given->login,
         .decisions = given->decisions};
     int err = s->trial != NULL ? apiserver_trial_adapt(s->trial, &o, s->error) : 0;
 
     return err != 0 ? err : kube_api_open(&o, &s->api, s->error);
+}
+
+static int apiserver_listen(struct apiserver *s)
+{
+    int err = kube_token_usage_open(s->registry, s->log, &s->token_usage);
+
+    if (err == 0 && s->options->audit_webhook.kubeconfig != NULL) {
+        err = audit_webhook_open(&s->options->audit_webhook, s->loop, s->log, &s->audit_webhook,
+                                 s->error);
+    }
+    return err != 0 ? err : apiserver_open_api(s);
+}
+
+/* Leaders and nodes lose their leases if they have to wait for all pods of a large cluster. */
+static void apiserver_loaded_more(struct kube_loading_wait *w)
+{
+    struct apiserver *s = container_of(w, struct apiserver, loading);
+    int err;
+
+    if (kube_registry_loaded(s->registry) != KUBE_LOADED_EARLY) {
+        return;
+    }
+    err = apiserver_listen(s);
+    if (err != 0) {
+        apiserver_stop(s, err);
+        return;
+    }
+    log_info(s->log, "serving leases and nodes while loading the rest",
+             LOG_I64("port", kube_api_port(s->api)));
 }
 
 /* All is there: whoever waits for this server may begin. */
@@ -605,15 +639,11 @@ static void apiserver_created(void *ctx, int status)
     if (!apiserver_end_creating(s)) {
         return;
     }
-    if (status == 0) {
-        status = kube_token_usage_open(s->registry, s->log, &s->token_usage);
-    }
-    if (status == 0 && s->options->audit_webhook.kubeconfig != NULL) {
-        status = audit_webhook_open(&s->options->audit_webhook, s->loop, s->log, &s->audit_webhook,
-                                    s->error);
+    if (status == 0 && s->api == NULL) {
+        status = apiserver_listen(s);
     }
     if (status == 0) {
-        status = apiserver_serve(s);
+        kube_api_serve_all(s->api);
     }
     if (s->trial != NULL) {
         apiserver_stop(s, status);
@@ -758,7 +788,11 @@ static int apiserver_open_registry(struct apiserver *s)
             .client_ca_file = apiserver_file(s->options->client_ca_file, s->paths.ca_cert),
             .proxies = &s->proxies};
         kube_registry_on_ready(s->registry, apiserver_loaded, s);
-        err = s->trial != NULL ? 0 : apiserver_open_history(s);
+    }
+    if (err == 0 && s->trial == NULL) {
+        s->loading.cb = apiserver_loaded_more;
+        kube_registry_await_more(s->registry, &s->loading);
+        err = apiserver_open_history(s);
     }
     return err;
 }

@@ -24,13 +24,16 @@ struct kube_authorizer_caches {
     struct kube_cache *pod_certificates; /* likewise */
 };
 
-/* The caches are loaded, and outlive it. KVS_E_NOMEM. */
+/* The caches outlive it. All but that of pods are loaded. KVS_E_NOMEM. */
 KVS_MUST_USE int kube_authorizer_new(const struct kube_authorizer_caches *caches,
                                      struct kube_authorizer **ret_authorizer);
 /* NULL is allowed. */
 void kube_authorizer_free(struct kube_authorizer *a);
 
 struct kube_rbac *kube_authorizer_rbac(struct kube_authorizer *a);
+
+/* True if a node's pods may decide about this access. */
+bool kube_authorizer_reads_pods(const struct kube_access *access);
 
 /* The same by one of them alone. `reason` (may be NULL) is appended to. */
 bool kube_authorize_node(struct kube_authorizer *a,

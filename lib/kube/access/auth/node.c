@@ -4,6 +4,7 @@
  * Each question reads the specifications of the node's pods in one namespace. */
 #include <string.h>
 
+#include "base/attr.h"
 #include "base/rcbuf.h"
 #include "base/view.h"
 #include "kube/access/auth/authorizer_int.h"
@@ -423,25 +424,44 @@ static bool node_slice(const struct node_question *q)
     return node_verb_in(q, "create");
 }
 
-static const struct {
+static const struct node_resource {
     const char *group;
     const char *resource;
     bool (*allows)(const struct node_question *q);
+    bool reads_pods;
 } node_resources[] = {
-    {"", "secrets", node_secret},
-    {"", "configmaps", node_config_map},
-    {"", "persistentvolumeclaims", node_claim},
-    {"", "persistentvolumes", node_volume},
-    {"storage.k8s.io", "volumeattachments", node_attachment},
-    {"", "serviceaccounts", node_token},
-    {"certificates.k8s.io", "podcertificaterequests", node_pod_certificate},
-    {"coordination.k8s.io", "leases", node_lease},
-    {"storage.k8s.io", "csinodes", node_csi_node},
-    {"resource.k8s.io", "resourceclaims", node_resource_claim},
-    {"resource.k8s.io", "resourceslices", node_slice},
-    {"", "nodes", node_itself},
-    {"", "pods", node_pod},
+    {"", "secrets", node_secret, true},
+    {"", "configmaps", node_config_map, true},
+    {"", "persistentvolumeclaims", node_claim, true},
+    {"", "persistentvolumes", node_volume, true},
+    {"storage.k8s.io", "volumeattachments", node_attachment, false},
+    {"", "serviceaccounts", node_token, true},
+    {"certificates.k8s.io", "podcertificaterequests", node_pod_certificate, true},
+    {"coordination.k8s.io", "leases", node_lease, false},
+    {"storage.k8s.io", "csinodes", node_csi_node, false},
+    {"resource.k8s.io", "resourceclaims", node_resource_claim, true},
+    {"resource.k8s.io", "resourceslices", node_slice, false},
+    {"", "nodes", node_itself, false},
+    {"", "pods", node_pod, true},
 };
+
+static const struct node_resource *node_resource_of(const struct kube_access *access)
+{
+    for (size_t i = 0; access->is_resource && i < ARRAY_LEN(node_resources); i++) {
+        if (view_equal_str(access->resource, node_resources[i].resource) &&
+            view_equal_str(access->group, node_resources[i].group)) {
+            return &node_resources[i];
+        }
+    }
+    return NULL;
+}
+
+bool kube_authorizer_reads_pods(const struct kube_access *access)
+{
+    const struct node_resource *r = node_resource_of(access);
+
+    return r != NULL && r->reads_pods;
+}
 
 bool node_allows(struct kube_authorizer *a,
                  struct kvs_view node,
@@ -449,13 +469,8 @@ bool node_allows(struct kube_authorizer *a,
                  struct buf *reason)
 {
     const struct node_question q = {a, node, access, reason};
+    const struct node_resource *r = node_resource_of(access);
 
-    for (size_t i = 0; access->is_resource && i < sizeof node_resources / sizeof node_resources[0];
-         i++) {
-        if (view_equal_str(access->resource, node_resources[i].resource) &&
-            view_equal_str(access->group, node_resources[i].group)) {
-            return node_resources[i].allows(&q);
-        }
-    }
-    return rbac_rules_allow(a->node_rules, access, rbac_verb_bit(access->verb));
+    return r != NULL ? r->allows(&q)
+                     : rbac_rules_allow(a->node_rules, access, rbac_verb_bit(access->verb));
 }

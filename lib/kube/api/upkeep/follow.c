@@ -1,6 +1,7 @@
 #include "kube/api/upkeep/follow.h"
 
 #include "base/attr.h"
+#include "kube/storage/registry/loading.h"
 
 enum { RETRY_MS = 200 };
 
@@ -17,7 +18,7 @@ static void follow_readable(struct kube_cache_watch *w)
     if (kube_cache_watch_expired(f->cache, w)) {
         loop_timer_start(&f->timer, RETRY_MS);
     }
-    if (f->cb != NULL) {
+    if (f->cb != NULL && f->cache->loaded) {
         f->cb(f);
     }
 }
@@ -44,6 +45,10 @@ static void follow_again(struct loop_timer *t)
 {
     struct api_follow *f = container_of(t, struct api_follow, timer);
 
+    if (kube_registry_loaded(f->registry) != KUBE_LOADED_ALL) {
+        loop_timer_start(&f->timer, RETRY_MS);
+        return;
+    }
     follow_watch(f);
     if (f->cb != NULL) {
         f->cb(f);
@@ -57,7 +62,7 @@ void api_follow_open(struct api_follow *f,
                      struct kube_cache *cache,
                      void (*cb)(struct api_follow *f))
 {
-    *f = (struct api_follow){.cache = cache, .cb = cb};
+    *f = (struct api_follow){.registry = registry, .cache = cache, .cb = cb};
     loop_timer_init(kube_registry_loop(registry), &f->timer, follow_again);
     follow_watch(f);
 }

@@ -5,6 +5,7 @@
 #include "kube/storage/registry/registry.h"
 
 struct api_follow {
+    struct kube_registry *registry;
     struct kube_cache *cache;
     struct kube_cache_watch watch;
     struct loop_timer timer; /* opens the watch again when it has expired */
@@ -13,7 +14,8 @@ struct api_follow {
     bool is_open;
 };
 
-/* `cb` runs after each change, never inside this call. */
+/* `cb` runs after each change, never inside this call. If the caches are loaded again, it runs
+ * when they are complete. */
 void api_follow_open(struct api_follow *f,
                      struct kube_registry *registry,
                      struct kube_cache *cache,

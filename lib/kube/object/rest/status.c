@@ -332,6 +332,14 @@ void kube_status_too_many(struct kube_status *s,
     }
 }
 
+void kube_status_loading(struct kube_status *s)
+{
+    status_set(s, 429, "TooManyRequests");
+    s->has_details = true;
+    s->retry_after_s = 1;
+    buf_append_str(&s->message, "the API server is loading its caches; try again later");
+}
+
 void kube_status_late(struct kube_status *s)
 {
     status_set(s, 504, "Timeout");

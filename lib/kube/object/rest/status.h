@@ -95,6 +95,8 @@ void kube_status_too_many(struct kube_status *s,
                           const char *text,
                           const char *reason,
                           struct kvs_view why);
+/* The same, because the server's caches are being loaded. */
+void kube_status_loading(struct kube_status *s);
 /* Somebody else, whom the answer needs, is not there. Copied. */
 void kube_status_unavailable(struct kube_status *s, struct kvs_view text);
 /* An error that upstream does not know a reason for: its text as it is. */

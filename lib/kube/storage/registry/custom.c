@@ -79,7 +79,7 @@ static struct custom_keeper *keeper_new(struct kube_registry *r, const struct ku
     }
     (void)kube_resource_hold(k->cache.resource);
     k->cache.window_grows = r->serves;
-    k->target = (struct kube_feed_target){buf_view(&k->prefix), &k->cache};
+    k->target = (struct kube_feed_target){.prefix = buf_view(&k->prefix), .cache = &k->cache};
     if (kube_feed_open(r->loop, r->store, k->target.prefix, &k->target, 1, r->log, &k->feed) != 0) {
         keeper_free(k);
         return NULL;

@@ -28,7 +28,7 @@ struct feed_message {
     struct kube_item *parsed[];        /* of each event; may be NULL */
 };
 
-static void feed_wake(struct kube_feed *f)
+void feed_wake(struct kube_feed *f)
 {
     for (size_t i = 0; i < f->n_targets; i++) {
         kube_cache_wake(f->targets[i].cache);
@@ -68,7 +68,7 @@ void feed_maybe_closed(struct kube_feed *f)
         !list_empty(&f->recalls)) {
         return;
     }
-    kvs_assert(list_empty(&f->held));
+    kvs_assert(list_empty(&f->held) && list_empty(&f->loading));
     feed_forget_sealed(f);
     kvs_free(f->sealed);
     kvs_free(f->delegated);
@@ -77,6 +77,20 @@ void feed_maybe_closed(struct kube_feed *f)
     kvs_free(f);
     if (cb != NULL) {
         cb(ctx);
+    }
+}
+
+void feed_tell_loaded(struct kube_feed *f)
+{
+    struct list due;
+    struct list *node;
+
+    list_init(&due);
+    list_splice_back(&due, &f->loading);
+    while ((node = list_pop_front(&due)) != NULL) {
+        struct kube_loading_wait *w = container_of(node, struct kube_loading_wait, node);
+
+        w->cb(w);
     }
 }
 
@@ -420,6 +434,7 @@ void feed_watch(struct kube_feed *f)
             f->ready_cb(f->ready_ctx);
         }
     }
+    feed_tell_loaded(f);
     feed_wake(f);
     if (feed_is_wanted(f)) {
         kube_feed_hurry(f);
@@ -465,6 +480,7 @@ static int feed_new(struct loop *l,
     buf_init(&f->plain);
     list_init(&f->held);
     list_init(&f->recalls);
+    list_init(&f->loading);
     f->ended.deliver = feed_ended;
     f->trust = (struct kube_progress){.store = store, .cb = feed_trust_told};
     loop_timer_init(l, &f->yield, feed_yield_over);
@@ -538,6 +554,21 @@ void kube_feed_close(struct kube_feed *f, void (*cb)(void *ctx), void *ctx)
 bool kube_feed_is_ready(const struct kube_feed *f)
 {
     return f->ready;
+}
+
+enum kube_loaded kube_feed_loaded(const struct kube_feed *f)
+{
+    return f->loaded;
+}
+
+bool kube_feed_has_sealed(const struct kube_feed *f)
+{
+    return f->n_sealed > 0;
+}
+
+void kube_feed_await_more(struct kube_feed *f, struct kube_loading_wait *w)
+{
+    list_push_back(&f->loading, &w->node);
 }
 
 bool kube_feed_is_following(const struct kube_feed *f)

@@ -1,6 +1,6 @@
 /* Feeds watch caches from the store: one list of a prefix, at one revision, then one watch from
  * there on, for all resources below the prefix. After a gap (the history that the watch needed has
- * been compacted) it lists again.
+ * been compacted) it lists again. The list reads the late targets after all others.
  *
  *     LISTING --last page--> WATCHING --compacted--> LISTING
  *        |  ^                    `--ended--> PAUSED --timer--> LISTING
@@ -13,6 +13,7 @@
 
 #include "base/log.h"
 #include "kube/object/cache/cache.h"
+#include "kube/storage/registry/loading.h"
 #include "kube/storage/registry/store.h"
 
 struct kube_feed;
@@ -21,6 +22,7 @@ struct kube_feed;
 struct kube_feed_target {
     struct kvs_view prefix; /* "/registry/pods/" */
     struct kube_cache *cache;
+    bool is_late;
 };
 
 /* Borrows store, `targets` (sorted by prefix, none a prefix of another) and the caches until the
@@ -60,6 +62,11 @@ void kube_feed_close(struct kube_feed *f, void (*cb)(void *ctx), void *ctx);
 /* All caches are loaded and followed, but for those of resources that cannot be decrypted
  * (kube_cache.sealed). */
 bool kube_feed_is_ready(const struct kube_feed *f);
+
+/* As the functions of loading.h. */
+enum kube_loaded kube_feed_loaded(const struct kube_feed *f);
+bool kube_feed_has_sealed(const struct kube_feed *f);
+void kube_feed_await_more(struct kube_feed *f, struct kube_loading_wait *w);
 
 /* The store tells what happens: false while it cannot be reached. */
 bool kube_feed_is_following(const struct kube_feed *f);

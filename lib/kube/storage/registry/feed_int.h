@@ -30,8 +30,10 @@ struct kube_feed {
     struct kube_store_message page;
     bool page_under_way;
     unsigned n_pages;
-    bool by_target;          /* the store permits no range across several targets */
-    size_t listed;           /* then, the target that is being read */
+    bool by_target; /* the store permits no range across several targets */
+    size_t run;     /* the first of the adjacent targets that are being read */
+    enum kube_loaded loaded;
+    struct list loading;     /* struct kube_loading_wait.node */
     bool is_store_behind;    /* a member did not have the list's revision yet */
     struct kube_feed *first; /* kube_feed_open_after; both may be NULL */
     struct kube_feed *second;
@@ -74,8 +76,11 @@ struct kube_feed {
 
 /* --- feed.c --- */
 
+void feed_wake(struct kube_feed *f);
 void feed_pause(struct kube_feed *f);
 void feed_maybe_closed(struct kube_feed *f);
+/* Runs the callbacks of kube_feed_await_more, which may close the feed. */
+void feed_tell_loaded(struct kube_feed *f);
 /* The list is complete. */
 void feed_watch(struct kube_feed *f);
 /* Lists everything again: at once, or when the watch has ended. */

@@ -253,44 +253,64 @@ static int64_t feed_page_keys(const struct kube_feed *f)
     return t != NULL && t->cache->resource->id == KUBE_RES_POD ? PAGE_PODS : PAGE_KEYS;
 }
 
-static struct kvs_view feed_page_begin(const struct kube_feed *f)
+/* One range covers a run of adjacent targets. The store counts all keys of a range, and most keys
+ * are events, so a run also ends before those. Returns the target after the current run. */
+static size_t feed_run_end(const struct kube_feed *f)
 {
-    return f->from.len == 0 ? f->prefix : view_make(f->from.data, f->from.len);
+    const struct kube_feed_target *t = f->targets;
+    size_t i = f->run + 1;
+
+    while (i < f->n_targets && !f->by_target && t[i].is_late == t[f->run].is_late &&
+           !(view_compare(t[i - 1].prefix, f->events) < 0 &&
+             view_compare(f->events, t[i].prefix) < 0)) {
+        i++;
+    }
+    return i;
 }
 
-/* The store counts all keys of a range, and most keys are events. If they are not wanted, the list
- * is read as two ranges around them. */
-static bool feed_is_before_gap(const struct kube_feed *f)
+/* The first such target from `i` on; n_targets if there is none. */
+static size_t feed_find_run(const struct kube_feed *f, size_t i, bool is_late)
 {
-    for (size_t i = 0; i < f->n_targets; i++) {
-        if (view_equal(f->targets[i].prefix, f->prefix) ||
-            view_equal(f->targets[i].prefix, f->events)) {
-            return false;
-        }
+    while (i < f->n_targets && f->targets[i].is_late != is_late) {
+        i++;
     }
-    return view_compare(feed_page_begin(f), f->events) < 0;
+    return i < f->n_targets ? i : f->n_targets;
+}
+
+static bool feed_reads_late(const struct kube_feed *f)
+{
+    return f->run < f->n_targets && f->targets[f->run].is_late;
+}
+
+/* Moves to the first run from target `i` on, or else to the first late one. False: none is left. */
+static bool feed_next_run(struct kube_feed *f, size_t i, bool is_late)
+{
+    f->from.len = 0;
+    f->run = feed_find_run(f, i, is_late);
+    if (f->run == f->n_targets && !is_late) {
+        f->run = feed_find_run(f, 0, true);
+    }
+    return f->run < f->n_targets;
 }
 
 /* Pages of a fixed revision are the same on all members, so they need no quorum read. */
 void feed_read_page(struct kube_feed *f)
 {
-    struct kvs_range_req req = {.key = feed_page_begin(f),
-                                .range_end = feed_is_before_gap(f) ? f->events : f->end,
+    bool has_run = f->run < f->n_targets; /* a feed without targets still needs a revision */
+    struct kvs_view first = has_run ? f->targets[f->run].prefix : f->prefix;
+    struct kvs_view last = has_run ? f->targets[feed_run_end(f) - 1].prefix : f->prefix;
+    struct kvs_range_req req = {.key =
+                                    f->from.len == 0 ? first : view_make(f->from.data, f->from.len),
                                 .limit = feed_page_keys(f),
                                 .revision = f->revision,
                                 .serializable = f->revision != 0 && !f->is_store_behind};
     BUF(end);
 
-    if (f->by_target) {
-        struct kvs_view prefix = f->targets[f->listed].prefix;
-
-        if (buf_reserve(&end, prefix.len) == NULL) {
-            feed_pause(f);
-            return;
-        }
-        req.key = f->from.len == 0 ? prefix : req.key;
-        req.range_end = view_make(end.data, kvs_prefix_end(prefix, end.data));
+    if (buf_reserve(&end, last.len) == NULL) {
+        feed_pause(f);
+        return;
     }
+    req.range_end = view_make(end.data, kvs_prefix_end(last, end.data));
     if (++f->n_pages == BULK_PAGES) {
         heap_set_bulk(true);
     }
@@ -336,29 +356,37 @@ static bool feed_must_yield(const struct kube_feed *f)
            loop_has_connection_burst(f->loop);
 }
 
-/* Asks for the page after `resp`. Skips what has no target; false if no target is left. */
+/* The key after which the current run continues; empty at its end. A page without any wanted object
+ * is not followed by more of that kind. */
+static struct kvs_view feed_run_after(const struct kube_feed *f, const struct kvs_range_resp *resp)
+{
+    size_t end = feed_run_end(f);
+    struct kvs_view last;
+
+    if (!resp->more || resp->n_kvs == 0 || f->n_targets == 0) {
+        return view_make("", 0);
+    }
+    last = resp->kvs[resp->n_kvs - 1].key;
+    if (feed_target(f, resp->kvs[0].key) != NULL || feed_target(f, last) != NULL) {
+        return last;
+    }
+    for (size_t i = f->run; i < end; i++) {
+        if (view_compare(f->targets[i].prefix, last) >= 0) {
+            return f->targets[i].prefix;
+        }
+    }
+    return view_make("", 0);
+}
+
+/* Asks for the page after `resp`; false if no target is left. */
 static bool feed_ask_after(struct kube_feed *f, const struct kvs_range_resp *resp)
 {
-    bool more = resp->more && resp->n_kvs > 0;
-    struct kvs_view last = more ? resp->kvs[resp->n_kvs - 1].key : f->events;
-    size_t next = 0;
+    struct kvs_view last = feed_run_after(f, resp);
 
-    if (!more && (f->by_target ? f->listed + 1 == f->n_targets : !feed_is_before_gap(f))) {
+    if (last.len == 0 && !feed_next_run(f, feed_run_end(f), feed_reads_late(f))) {
         return false;
     }
-    if (f->by_target) {
-        last = more ? last : f->targets[++f->listed].prefix;
-    } else if (!more ||
-               (feed_target(f, resp->kvs[0].key) == NULL && feed_target(f, last) == NULL)) {
-        while (next < f->n_targets && view_compare(f->targets[next].prefix, last) < 0) {
-            next++;
-        }
-        if (next == f->n_targets) {
-            return false;
-        }
-        last = f->targets[next].prefix;
-    }
-    if (feed_advance(f, last) != 0) {
+    if (last.len > 0 && feed_advance(f, last) != 0) {
         feed_pause(f);
     } else if (feed_must_yield(f)) {
         loop_timer_start(&f->yield, YIELD_MS);
@@ -389,6 +417,27 @@ static int feed_take_page(struct kube_feed *f, const struct kvs_range_resp *resp
     return err;
 }
 
+static void feed_set_loaded(struct kube_feed *f, enum kube_loaded loaded)
+{
+    kvs_assert(loaded > f->loaded);
+    f->loaded = loaded;
+    for (size_t i = 0; i < f->n_targets; i++) {
+        const struct kube_feed_target *t = &f->targets[i];
+
+        if ((!t->is_late || loaded == KUBE_LOADED_ALL) && !feed_is_sealed(f, t) &&
+            !f->delegated[i] && !t->cache->loaded) {
+            kube_cache_loaded(t->cache, (uint64_t)f->revision);
+        }
+    }
+}
+
+static void feed_listed_early(struct kube_feed *f)
+{
+    feed_set_loaded(f, KUBE_LOADED_EARLY);
+    feed_tell_loaded(f);
+    feed_wake(f);
+}
+
 static void feed_listed(struct kube_feed *f)
 {
     feed_list_over(f);
@@ -396,11 +445,7 @@ static void feed_listed(struct kube_feed *f)
         feed_list(f);
         return;
     }
-    for (size_t i = 0; i < f->n_targets; i++) {
-        if (!feed_is_sealed(f, &f->targets[i]) && !f->delegated[i]) {
-            kube_cache_loaded(f->targets[i].cache, (uint64_t)f->revision);
-        }
-    }
+    feed_set_loaded(f, KUBE_LOADED_ALL);
     feed_watch(f);
 }
 
@@ -409,6 +454,7 @@ static void feed_page(struct kube_store_message *m)
     struct kube_feed *f = container_of(m, struct kube_feed, page);
     const struct kvs_range_resp *resp = f->page_resp;
     int err = f->list_error != 0 ? f->list_error : f->page_status;
+    bool is_long = false; /* the late targets take more than a page */
     bool more = false;
 
     kvs_assert(f->page_under_way && (f->state == FEED_LISTING || f->state == FEED_CLOSED));
@@ -419,6 +465,7 @@ static void feed_page(struct kube_store_message *m)
     f->page_resp = NULL;
     if (f->state == FEED_LISTING && err == 0) {
         f->revision = f->revision == 0 ? resp->header.revision : f->revision;
+        is_long = feed_reads_late(f) && resp->more;
         /* The store reads the next page while this one is decoded. */
         more = feed_ask_after(f, resp);
         err = feed_take_page(f, resp);
@@ -428,6 +475,9 @@ static void feed_page(struct kube_store_message *m)
         feed_maybe_closed(f);
     } else if (more) {
         f->list_error = err;
+        if (is_long && f->page_under_way && f->loaded == KUBE_LOADED_NOTHING) {
+            feed_listed_early(f);
+        }
     } else if (err == KVS_E_FUTURE_REV && !f->is_store_behind) {
         f->is_store_behind = true;
         feed_read_page(f);
@@ -457,14 +507,12 @@ void feed_list(struct kube_feed *f)
     f->again = false;
     f->page.deliver = feed_page;
     f->revision = 0;
-    f->from.len = 0;
-    f->listed = 0;
+    f->loaded = KUBE_LOADED_NOTHING;
+    (void)feed_next_run(f, 0, false);
     f->list_error = 0;
     f->is_store_behind = false;
     if (f->first == NULL || f->first->ready) {
         feed_read_page(f);
     }
-    for (size_t i = 0; i < f->n_targets; i++) {
-        kube_cache_wake(f->targets[i].cache);
-    }
+    feed_wake(f);
 }

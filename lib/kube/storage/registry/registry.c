@@ -29,6 +29,14 @@ static struct kube_cache *registry_shared(const struct kube_registry *r, size_t 
     return r->by_resource[kube_resource_index(stored)];
 }
 
+/* These are most of a large cluster. Secrets are needed early, for authentication. */
+static bool registry_is_bulk(const struct kube_resource *r)
+{
+    return r->id == KUBE_RES_POD || r->id == KUBE_RES_REPLICA_SET || r->id == KUBE_RES_DEPLOYMENT ||
+           r->id == KUBE_RES_JOB || r->id == KUBE_RES_CONTROLLER_REVISION ||
+           r->id == KUBE_RES_CONFIG_MAP;
+}
+
 static int registry_add_target(struct kube_registry *r, size_t index, size_t window, bool serves)
 {
     const struct kube_resource *resource = kube_resource_at(index);
@@ -48,6 +56,7 @@ static int registry_add_target(struct kube_registry *r, size_t index, size_t win
     text = buf_take(&prefix);
     t->prefix = view_make(text.data, text.len);
     t->cache = cache;
+    t->is_late = serves && registry_is_bulk(resource);
     r->by_resource[index] = cache;
     r->n_targets++;
     return 0;
@@ -281,6 +290,26 @@ void kube_registry_close(struct kube_registry *r, void (*cb)(void *ctx), void *c
 bool kube_registry_is_ready(const struct kube_registry *r)
 {
     return kube_feed_is_ready(r->feed);
+}
+
+enum kube_loaded kube_registry_loaded(const struct kube_registry *r)
+{
+    return kube_feed_loaded(r->feed);
+}
+
+bool kube_registry_has_sealed(const struct kube_registry *r)
+{
+    return kube_feed_has_sealed(r->feed);
+}
+
+void kube_registry_await_more(struct kube_registry *r, struct kube_loading_wait *w)
+{
+    kube_feed_await_more(r->feed, w);
+}
+
+bool kube_is_admitted_early(const struct kube_resource *resource)
+{
+    return resource->id == KUBE_RES_LEASE || resource->id == KUBE_RES_NODE;
 }
 
 bool kube_registry_is_connected(const struct kube_registry *r)
