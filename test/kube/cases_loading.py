@@ -1,15 +1,18 @@
-"""What an API server answers while it loads its caches: after a restart, and after the store has compacted what it missed."""
+"""What an API server answers while it loads its caches: after a restart, and after the store has compacted what it missed. Also
+while a cache stays empty because a key is lost."""
 import contextlib
 import json
 import os
 import subprocess
+import threading
 
-from cases_api import CONFIGMAPS
+from cases_api import CONFIGMAPS, refused
 from cases_seal import keys, restart
 from harness.checks import equal, explained
 from harness.frames import Relay
 from harness.kube import ApiServer, make_client
-from harness.processes import Cluster
+from harness.processes import STEP_S, Cluster
+from harness.webhook import webhooks
 
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"
 SECRETS = "/api/v1/namespaces/default/secrets"
@@ -127,11 +130,14 @@ def case_loading_can_be_stopped(server):
         equal(server.process.wait(), 0)
 
 
-def miss_a_compaction(server, relay, kvctl, then_hold):
+def lose_the_watch(server, relay):
     relay.hold(WATCH)
     relay.cuts_at.append(b"cut-here")
     server.call("POST", f"{CONFIGMAPS}?dryRun=All", {"metadata": {"name": "cut-here"}})
     server.until(lambda: relay.held, "a new watch")
+
+
+def compact(server, relay, kvctl, then_hold):
     kvctl("put", "other", "1")
     kvctl("compaction", str(json.loads(kvctl("put", "other", "2", "-w", "json"))["header"]["revision"]))
     relay.hold(then_hold)
@@ -143,7 +149,8 @@ def case_loading_again_skips_no_webhook(server):
         with large_cluster(server.binary) as (behind, relay, token, kvctl):
             under_way = behind.connect()
             under_way.request("PATCH", f"{SECRETS}/s", b"{", {"Content-Type": MERGE, "Content-Length": "21"})
-            miss_a_compaction(behind, relay, kvctl, page)
+            lose_the_watch(behind, relay)
+            compact(behind, relay, kvctl, page)
             under_way.send(b'"data":{"a":"YQ=="}}')
             with contextlib.closing(under_way):
                 equal(under_way.getresponse().status, 429)
@@ -155,12 +162,67 @@ def case_loading_again_skips_no_webhook(server):
             assert "cannot write to the API" not in behind.whole_log()
 
 
-def case_loading_refuses_writes_without_the_key_of_a_webhook(server):
-    resources = ["validatingwebhookconfigurations.admissionregistration.k8s.io"]
-    restart(server, keys("aesgcm", 0), resources=resources)
+def case_loading_again_ends_writes_that_are_under_way(server):
+    """One waits for a webhook, and the other for the caches to catch up."""
+    asked, may_answer = threading.Event(), threading.Event()
+
+    def slowly(_):
+        asked.set()
+        return {"allowed": may_answer.wait(STEP_S)}
+
+    with large_cluster(server.binary) as (server, relay, _, kvctl), webhooks(server.folder, {"/": slowly}) as hooks:
+        rules = FORBIDS_UPDATES["webhooks"][0]["rules"]
+        server.create(f"{ADMISSION}/mutatingwebhookconfigurations",
+                      {"metadata": {"name": "slow"}, "webhooks": [hooks.hook("slow.example.com", "/", rules=rules, timeoutSeconds=30)]})
+        patched = begin(server, "PATCH", f"{SECRETS}/s", {"data": {"a": "YQ=="}})
+        assert asked.wait(STEP_S)
+        lose_the_watch(server, relay)
+        kvctl("put", "other", "0")
+        deleted = begin(server, "DELETE", CONFIGMAPS)
+        server.must("GET", f"{LEASES}/n")  # by now, the server has asked the store for its revision
+        compact(server, relay, kvctl, SECOND_PAGE)
+        may_answer.set()
+        equal((patched()[0], deleted()[0]), (429, 429))
+        relay.hold(b"")
+        equal(len(server.must("GET", CONFIGMAPS)["items"]), 260)
+
+
+def case_loading_holds_few_requests(server):
+    with large_cluster(server.binary) as (server, relay, _, _):
+        start_slowly(server, relay)
+        begun = [begin(server, "PATCH", f"{CONFIGMAPS}/m{i:03}", {"data": {"a": "1"}}) for i in range(33)]
+        renew(server, "meanwhile")
+        relay.hold(b"")
+        equal(sorted(finish()[0] for finish in begun), [200] * 32 + [429])
+
+
+def lose_the_key_of(server, resource, path, body):
+    restart(server, keys("aesgcm", 0), resources=[resource])
+    server.create(path, body)
+    restart(server, keys("aesgcm", 1), resources=[resource])
+
+
+def case_lost_key_of_a_webhook_stops_writes(server):
     server.create(SECRETS, {"metadata": {"name": "s"}})
-    server.create(f"{ADMISSION}/validatingwebhookconfigurations", FORBIDS_UPDATES)
-    restart(server, keys("aesgcm", 1), resources=resources)
-    code, status = server.call("PATCH", f"{SECRETS}/s", {"data": {"a": "YQ=="}}, MERGE)
-    assert code == 500 and "cannot decrypt one of the validatingwebhookconfigurations" in status["message"], status
+    lose_the_key_of(server, "validatingwebhookconfigurations.admissionregistration.k8s.io",
+                    f"{ADMISSION}/validatingwebhookconfigurations", FORBIDS_UPDATES)
+    refused(server.call("PATCH", f"{SECRETS}/s", {"data": {"a": "YQ=="}}, MERGE), 500, "InternalError",
+            "cannot decrypt one of the validatingwebhookconfigurations")
     assert "data" not in server.must("GET", f"{SECRETS}/s")
+    server.create("/apis/authentication.k8s.io/v1/tokenreviews", {"spec": {"token": "none"}})
+
+
+def case_lost_key_of_a_quota_stops_creating(server):
+    server.create(LEASES, {"metadata": {"name": "n"}})
+    lose_the_key_of(server, "resourcequotas", "/api/v1/namespaces/default/resourcequotas",
+                    {"metadata": {"name": "none"}, "spec": {"hard": {"secrets": "0"}}})
+    refused(server.call("POST", SECRETS, {"metadata": {"name": "s"}}), 500, "InternalError", "one of the resourcequotas")
+    server.must("PATCH", f"{LEASES}/n", {"spec": {"holderIdentity": "n"}})
+
+
+def case_lost_key_of_a_secret_admits_no_removed_machine(server):
+    lose_the_key_of(server, "secrets", SECRETS, {"metadata": {"name": "s"}})
+    server.create("/api/v1/namespaces/kube-system/secrets", {"metadata": {"name": "keelson-removed"}, "data": {"gone": "dGFn"}})
+    for node, code in ("gone", 401), ("other", 200):
+        make_client(server.pki, f"system:node:{node}", "system:nodes")
+        equal(server.call("GET", "/api", identity=f"system:node:{node}")[0], code)

@@ -24,6 +24,7 @@
 #include "kube/api/api_plugins.h"
 #include "kube/api/hooks/policy.h"
 #include "kube/api/hooks/static_folders.h"
+#include "kube/api/api_sealed.h"
 #include "kube/api/api_share.h"
 #include "kube/api/forward/usage_ask.h"
 #include "kube/object/rest/query.h"
@@ -103,7 +104,7 @@ static void api_routed_to(struct api_call *c, int err, struct kube_status *statu
     if (!api_limit_enter(c)) {
         return;
     }
-    if (err == 0 && api_relay(c)) {
+    if (err == 0 && (api_sealed_refuse(c) || api_relay(c))) {
         return;
     }
     if (err == 0 && api_negotiate(c, status) && api_check_options(c, status) &&
@@ -213,9 +214,9 @@ static void api_proceed(struct api_call *c)
     struct kube_status status;
     int err;
 
-    if (api_loading_refuse(c) || !api_passes(c, api_may, api_proceed) ||
-        api_loading_refuse_unguarded(c) || api_late_refuse(c) || api_open_path(c) ||
-        api_issuer(c) || api_body_is_missing(c) || api_extension(c) || api_peer(c)) {
+    if (api_loading_refuse(c) || !api_passes(c, api_may, api_proceed) || api_late_refuse(c) ||
+        api_open_path(c) || api_issuer(c) || api_body_is_missing(c) || api_extension(c) ||
+        api_peer(c)) {
         return;
     }
     kube_status_init(&status);
@@ -484,6 +485,7 @@ int kube_api_open(const struct kube_api_options *options,
     api_metrics_init(&api->metrics);
     list_init(&api->asks);
     list_init(&api->downloads);
+    list_init(&api->removals.waiting);
     api_loading_init(api, options->is_early, api_arrived);
     err = api_auth_new(options, &api->auth, error);
     if (err == 0) {

@@ -12,6 +12,7 @@
 #include "kube/api/api_audit.h"
 #include "kube/api/api_history.h"
 #include "kube/api/relay/subprotocols.h"
+#include "kube/api/api_sealed.h"
 #include "kube/api/users/decide.h"
 #include "kube/api/users/login.h"
 #include "kube/api/token_usage.h"
@@ -377,9 +378,14 @@ int api_check_removed(const struct api_call *c)
 
 static int auth_identify(struct api_call *c, struct kube_status *status)
 {
+    const struct stream_peer *peer = rpc_call_peer(c->call);
     int err;
 
     c->user = *kube_user_anonymous();
+    if (peer != NULL && kube_removed_may_apply(peer->common_name, peer->uid) &&
+        api_sealed_awaits_removals(c)) {
+        return API_WAITS;
+    }
     err = api_check_removed(c);
     if (err == KVS_E_PERMISSION) {
         kube_status_unauthorized(status);

@@ -39,13 +39,19 @@ struct api_limit {
 /* api_loading.h */
 struct api_loading {
     struct list held; /* struct api_wait.node */
-    struct list due;  /* likewise; about to be tried again */
-    size_t n_held;    /* in both */
+    size_t n_held;
+    size_t n_bodies; /* of those calls */
     struct kube_loading_wait more;
-    struct loop_task release;
     struct loop_timer timer;
     void (*go)(struct api_call *c);
     bool is_early;
+};
+
+/* api_sealed.h */
+struct api_removals {
+    struct kube_store_read read;
+    struct list waiting; /* struct api_wait.node; not empty while the read is under way */
+    uint64_t due_ms;
 };
 
 struct kube_api {
@@ -63,6 +69,7 @@ struct kube_api {
     struct list watches;  /* struct api_watch.node */
     struct api_follow definitions;
     struct api_loading loading;
+    struct api_removals removals;
     struct kube_health_ports health_ports;
     const char *version; /* as in the options */
     struct api_openapi *openapi;

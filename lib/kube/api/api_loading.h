@@ -16,9 +16,6 @@ void api_loading_enter(struct api_call *c);
  * because the caches are being loaded again. */
 bool api_loading_refuse(struct api_call *c);
 
-/* True if the call was refused because a webhook configuration or policy cannot be decrypted. */
-bool api_loading_refuse_unguarded(struct api_call *c);
-
 /* Refuses the calls that wait. The server is closing. */
 void api_loading_stop(struct kube_api *api);
 

@@ -85,6 +85,7 @@ struct apiserver {
     bool close_waits;        /* for the end of that */
     bool stopping;
     unsigned n_retries;
+    uint64_t n_loads; /* of the registry, when the initial objects were begun */
     int status;
 };
 
@@ -449,25 +450,12 @@ static int apiserver_listen(struct apiserver *s)
         err = audit_webhook_open(&s->options->audit_webhook, s->loop, s->log, &s->audit_webhook,
                                  s->error);
     }
-    return err != 0 ? err : apiserver_open_api(s);
-}
-
-/* Leaders and nodes lose their leases if they have to wait for all pods of a large cluster. */
-static void apiserver_loaded_more(struct kube_loading_wait *w)
-{
-    struct apiserver *s = container_of(w, struct apiserver, loading);
-    int err;
-
-    if (kube_registry_loaded(s->registry) != KUBE_LOADED_EARLY) {
-        return;
+    err = err != 0 ? err : apiserver_open_api(s);
+    if (err == 0 && s->trial == NULL) {
+        store_loss_start(&s->store_loss, s->loop, s->registry, s->options->store_loss_ms,
+                         apiserver_store_lost);
     }
-    err = apiserver_listen(s);
-    if (err != 0) {
-        apiserver_stop(s, err);
-        return;
-    }
-    log_info(s->log, "serving leases and nodes while loading the rest",
-             LOG_I64("port", kube_api_port(s->api)));
+    return err;
 }
 
 /* All is there: whoever waits for this server may begin. */
@@ -483,8 +471,6 @@ static void apiserver_shown(void *ctx)
         return;
     }
     kube_api_started(s->api);
-    store_loss_start(&s->store_loss, s->loop, s->registry, s->options->store_loss_ms,
-                     apiserver_store_lost);
     log_info(s->log, "serving", LOG_I64("port", kube_api_port(s->api)));
     if (s->options->ready != NULL) {
         s->options->ready(s->options->ready_ctx, kube_api_port(s->api));
@@ -632,11 +618,33 @@ static bool apiserver_end_creating(struct apiserver *s)
     return !s->stopping;
 }
 
+static void apiserver_await_caches(struct apiserver *s);
+
+static void apiserver_start_again(struct apiserver *s)
+{
+    if (s->repair != NULL) {
+        kube_repair_close(s->repair, NULL, NULL); /* idle, so it is freed at once */
+        s->repair = NULL;
+    }
+    *s->error = (struct kvs_error){0};
+    apiserver_await_caches(s);
+}
+
+/* Writes are refused if the caches are loaded again meanwhile. True if the start is repeated. */
+static bool apiserver_was_reloaded(struct apiserver *s, int status)
+{
+    if (status == 0 || s->stopping || s->n_loads == kube_registry_n_loads(s->registry)) {
+        return false;
+    }
+    apiserver_start_again(s);
+    return true;
+}
+
 static void apiserver_created(void *ctx, int status)
 {
     struct apiserver *s = ctx;
 
-    if (!apiserver_end_creating(s)) {
+    if (!apiserver_end_creating(s) || apiserver_was_reloaded(s, status)) {
         return;
     }
     if (status == 0 && s->api == NULL) {
@@ -671,22 +679,19 @@ static void apiserver_created(void *ctx, int status)
     }
 }
 
-static void apiserver_loaded(void *ctx);
-
 /* One member of the store may have failed during a request. Returns false to give up. */
 static bool apiserver_retry(struct apiserver *s, int status)
 {
+    if (apiserver_was_reloaded(s, status)) {
+        return true;
+    }
     if ((status != KVS_E_UNAVAILABLE && status != KVS_E_TIMEOUT) ||
         s->n_retries++ == START_RETRIES) {
         return false;
     }
     log_warn(s->log, "a store request failed during startup; retrying",
              LOG_STR("reason", kvs_strerror(status)));
-    if (s->repair != NULL) {
-        kube_repair_close(s->repair, NULL, NULL); /* idle, so it is freed at once */
-        s->repair = NULL;
-    }
-    apiserver_loaded(s);
+    apiserver_start_again(s);
     return true;
 }
 
@@ -731,14 +736,11 @@ static void apiserver_bootstrapped(void *ctx, int status)
     }
 }
 
-static void apiserver_loaded(void *ctx)
+static void apiserver_loaded(struct apiserver *s)
 {
-    struct apiserver *s = ctx;
     int err;
 
-    if (s->stopping) {
-        return;
-    }
+    s->n_loads = kube_registry_n_loads(s->registry);
     if (s->trial != NULL) {
         apiserver_created(s, kube_manifests_check(s->options->manifests, s->error));
         return;
@@ -747,6 +749,43 @@ static void apiserver_loaded(void *ctx)
     s->creating = err == 0;
     if (err != 0) {
         apiserver_stop(s, apiserver_error(s->error, err, "namespaces", kvs_strerror(err)));
+    }
+}
+
+/* Leaders and nodes lose their leases if they have to wait for all pods of a large cluster. */
+static void apiserver_listen_early(struct apiserver *s)
+{
+    int err = apiserver_listen(s);
+
+    if (err != 0) {
+        apiserver_stop(s, err);
+        return;
+    }
+    log_info(s->log, "serving leases and nodes while loading the rest",
+             LOG_I64("port", kube_api_port(s->api)));
+}
+
+static void apiserver_loaded_more(struct kube_loading_wait *w)
+{
+    apiserver_await_caches(container_of(w, struct apiserver, loading));
+}
+
+static void apiserver_await_caches(struct apiserver *s)
+{
+    enum kube_loaded loaded;
+
+    if (s->stopping) {
+        return;
+    }
+    loaded = kube_registry_loaded(s->registry);
+    if (loaded == KUBE_LOADED_ALL) {
+        apiserver_loaded(s);
+        return;
+    }
+    s->loading.cb = apiserver_loaded_more;
+    kube_registry_await_more(s->registry, &s->loading);
+    if (loaded == KUBE_LOADED_EARLY && s->api == NULL && s->trial == NULL) {
+        apiserver_listen_early(s);
     }
 }
 
@@ -787,12 +826,8 @@ static int apiserver_open_registry(struct apiserver *s)
             .registry = s->registry,
             .client_ca_file = apiserver_file(s->options->client_ca_file, s->paths.ca_cert),
             .proxies = &s->proxies};
-        kube_registry_on_ready(s->registry, apiserver_loaded, s);
-    }
-    if (err == 0 && s->trial == NULL) {
-        s->loading.cb = apiserver_loaded_more;
-        kube_registry_await_more(s->registry, &s->loading);
-        err = apiserver_open_history(s);
+        apiserver_await_caches(s);
+        err = s->trial != NULL ? 0 : apiserver_open_history(s);
     }
     return err;
 }

@@ -1,6 +1,7 @@
 #include "kube/api/store_loss.h"
 
 #include "base/attr.h"
+#include "kube/storage/registry/loading.h"
 
 enum { CHECK_MS = 1000 };
 
@@ -8,8 +9,11 @@ enum { CHECK_MS = 1000 };
 static void store_loss_check(struct loop_timer *t)
 {
     struct store_loss *loss = container_of(t, struct store_loss, timer);
+    bool is_there = kube_registry_loaded(loss->registry) == KUBE_LOADED_ALL
+                        ? kube_registry_is_connected(loss->registry)
+                        : kube_store_answers(kube_registry_store(loss->registry));
 
-    loss->lost_ms = kube_registry_is_connected(loss->registry) ? 0 : loss->lost_ms + CHECK_MS;
+    loss->lost_ms = is_there ? 0 : loss->lost_ms + CHECK_MS;
     if (loss->lost_ms > loss->limit_ms) {
         store_loss_stop(loss);
         loss->cb(loss);

@@ -286,6 +286,11 @@ static void issuer_turn(struct loop_task *task)
         }
         return;
     }
+    if (kube_registry_loaded(t->secrets.registry) != KUBE_LOADED_ALL) {
+        issuer_clear(t);
+        issuer_retry(t, RETRY_MS);
+        return;
+    }
     queued = list_entry(list_pop_front(&t->queue), struct queued_secret, node);
     secret = kube_cache_get(t->secrets.cache, view_str(queued->key));
     kvs_free(queued);

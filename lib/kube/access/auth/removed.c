@@ -13,23 +13,42 @@ void kube_removed_fini(struct kube_removed *r)
     r->revision = 0;
 }
 
-/* While the cache is being listed again, the old state applies. */
-static int removed_refresh(struct kube_removed *r)
+int kube_removed_set(struct kube_removed *r, const struct kube_item *secret)
 {
-    const struct kube_item *item =
-        kube_cache_get(r->secrets, VIEW_LITERAL("kube-system/" KUBE_REMOVED_SECRET));
     yyjson_mut_doc *doc = NULL;
 
-    if (item == NULL ? !r->secrets->loaded : item->revision == r->revision) {
+    if (secret != NULL && secret->revision == r->revision) {
         return 0;
     }
-    if (item != NULL && rbac_parse(item, &doc) != 0) {
+    if (secret != NULL && rbac_parse(secret, &doc) != 0) {
         return KVS_E_NOMEM;
     }
     kube_removed_fini(r);
     r->doc = doc;
-    r->revision = item == NULL ? 0 : item->revision;
+    r->revision = secret == NULL ? 0 : secret->revision;
     return 0;
+}
+
+/* While the cache is being listed again, the old state applies. */
+static int removed_refresh(struct kube_removed *r)
+{
+    const struct kube_item *item = kube_cache_get(r->secrets, VIEW_LITERAL(KUBE_REMOVED_KEY));
+
+    return item == NULL && !r->secrets->loaded ? 0 : kube_removed_set(r, item);
+}
+
+static bool removed_is_node(const char *user, struct kvs_view *ret_node)
+{
+    return user != NULL && (view_cut_prefix(view_str(user), "system:node:", ret_node) ||
+                            view_cut_prefix(view_str(user), KUBE_PROXY_USER, ret_node));
+}
+
+bool kube_removed_may_apply(const char *user, const char *uid)
+{
+    struct kvs_view node;
+
+    return removed_is_node(user, &node) ||
+           (uid != NULL && view_starts_with(view_str(uid), KUBE_REMOVED_UID));
 }
 
 bool kube_removed_has_node(yyjson_mut_val *secret, struct kvs_view node, const char *uid)
@@ -46,8 +65,7 @@ int kube_removed_check(struct kube_removed *r, const char *user, const char *uid
 {
     struct kvs_view node = VIEW_LITERAL("");
     struct kvs_view tag = VIEW_LITERAL("");
-    bool is_node = user != NULL && (view_cut_prefix(view_str(user), "system:node:", &node) ||
-                                    view_cut_prefix(view_str(user), KUBE_PROXY_USER, &node));
+    bool is_node = removed_is_node(user, &node);
     bool has_tag = uid != NULL && view_cut_prefix(view_str(uid), KUBE_REMOVED_UID, &tag);
     yyjson_mut_val *data;
     char key[64];

@@ -13,6 +13,7 @@
 #include "kube/object/json/json.h"
 
 #define KUBE_REMOVED_SECRET  "keelson-removed"
+#define KUBE_REMOVED_KEY     "kube-system/" KUBE_REMOVED_SECRET
 #define KUBE_REMOVED_UID     "keelson:"
 #define KUBE_REMOVED_MESSAGE "this machine was removed from the cluster"
 
@@ -24,6 +25,11 @@ struct kube_removed {
 };
 
 void kube_removed_fini(struct kube_removed *r);
+/* For a caller that reads the Secret itself while the cache is not loaded. NULL: there is none.
+ * KVS_E_NOMEM. */
+KVS_MUST_USE int kube_removed_set(struct kube_removed *r, const struct kube_item *secret);
+/* False if no list can refuse this certificate. */
+bool kube_removed_may_apply(const char *user, const char *uid);
 /* `user` and `uid` are of a certificate's subject, and may be NULL. KVS_E_PERMISSION if its machine
  * was removed; KVS_E_NOMEM. */
 KVS_MUST_USE int kube_removed_check(struct kube_removed *r, const char *user, const char *uid);

@@ -245,6 +245,10 @@ static void check_due(struct loop_timer *t)
     if (e->check.connection != NULL) {
         return;
     }
+    if (kube_registry_loaded(x->api->registry) == KUBE_LOADED_NOTHING) {
+        loop_timer_start(&e->timer, RETRY_MIN_MS); /* its Service would seem to be gone */
+        return;
+    }
     err = api_backend_find(x->api, &e->backend, rng_next(&x->chance), &target, &reason, &why);
     if (err == 0 && e->tls == NULL) {
         err = KVS_E_INVALID;

@@ -242,7 +242,7 @@ static void keeper_look(struct loop_timer *t)
 {
     struct kube_flow_keeper *k = container_of(t, struct kube_flow_keeper, soon);
 
-    if (k->n_writing > 0) {
+    if (k->n_writing > 0 || kube_registry_loaded(k->registry) != KUBE_LOADED_ALL) {
         loop_timer_start(&k->soon, SETTLE_MS);
         return;
     }

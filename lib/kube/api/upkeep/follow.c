@@ -1,7 +1,6 @@
 #include "kube/api/upkeep/follow.h"
 
 #include "base/attr.h"
-#include "kube/storage/registry/loading.h"
 
 enum { RETRY_MS = 200 };
 
@@ -45,7 +44,7 @@ static void follow_again(struct loop_timer *t)
 {
     struct api_follow *f = container_of(t, struct api_follow, timer);
 
-    if (kube_registry_loaded(f->registry) != KUBE_LOADED_ALL) {
+    if (kube_registry_loaded(f->registry) != KUBE_LOADED_ALL || f->cache->sealed) {
         loop_timer_start(&f->timer, RETRY_MS);
         return;
     }

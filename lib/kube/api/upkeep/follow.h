@@ -2,6 +2,7 @@
 #ifndef KUBE_API_FOLLOW_H
 #define KUBE_API_FOLLOW_H
 
+#include "kube/storage/registry/loading.h"
 #include "kube/storage/registry/registry.h"
 
 struct api_follow {

@@ -94,8 +94,10 @@ static void upkeep_tick(struct loop_timer *t)
 {
     struct kube_upkeep *u = container_of(t, struct kube_upkeep, timer);
 
-    upkeep_look(u);
-    upkeep_tell(u);
+    if (kube_registry_loaded(u->registry) == KUBE_LOADED_ALL) {
+        upkeep_look(u);
+        upkeep_tell(u);
+    }
 }
 
 /* --- lifecycle -------------------------------------------------------------------------------- */

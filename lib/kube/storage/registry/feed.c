@@ -561,6 +561,11 @@ enum kube_loaded kube_feed_loaded(const struct kube_feed *f)
     return f->loaded;
 }
 
+uint64_t kube_feed_n_loads(const struct kube_feed *f)
+{
+    return f->n_loads;
+}
+
 bool kube_feed_has_sealed(const struct kube_feed *f)
 {
     return f->n_sealed > 0;

@@ -65,6 +65,7 @@ bool kube_feed_is_ready(const struct kube_feed *f);
 
 /* As the functions of loading.h. */
 enum kube_loaded kube_feed_loaded(const struct kube_feed *f);
+uint64_t kube_feed_n_loads(const struct kube_feed *f);
 bool kube_feed_has_sealed(const struct kube_feed *f);
 void kube_feed_await_more(struct kube_feed *f, struct kube_loading_wait *w);
 

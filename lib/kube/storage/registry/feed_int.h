@@ -33,6 +33,7 @@ struct kube_feed {
     bool by_target; /* the store permits no range across several targets */
     size_t run;     /* the first of the adjacent targets that are being read */
     enum kube_loaded loaded;
+    uint64_t n_loads;
     struct list loading;     /* struct kube_loading_wait.node */
     bool is_store_behind;    /* a member did not have the list's revision yet */
     struct kube_feed *first; /* kube_feed_open_after; both may be NULL */

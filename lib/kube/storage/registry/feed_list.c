@@ -508,6 +508,7 @@ void feed_list(struct kube_feed *f)
     f->page.deliver = feed_page;
     f->revision = 0;
     f->loaded = KUBE_LOADED_NOTHING;
+    f->n_loads++;
     (void)feed_next_run(f, 0, false);
     f->list_error = 0;
     f->is_store_behind = false;

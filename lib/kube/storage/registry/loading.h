@@ -5,6 +5,7 @@
 #define KUBE_REGISTRY_LOADING_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "base/list.h"
 #include "kube/object/schema/resource.h"
@@ -26,6 +27,9 @@ struct kube_loading_wait {
 };
 
 enum kube_loaded kube_registry_loaded(const struct kube_registry *r);
+
+/* How often the loading has begun; at least 1. */
+uint64_t kube_registry_n_loads(const struct kube_registry *r);
 
 /* True if some cache stays empty because one of its objects cannot be decrypted. */
 bool kube_registry_has_sealed(const struct kube_registry *r);

@@ -297,6 +297,11 @@ enum kube_loaded kube_registry_loaded(const struct kube_registry *r)
     return kube_feed_loaded(r->feed);
 }
 
+uint64_t kube_registry_n_loads(const struct kube_registry *r)
+{
+    return kube_feed_n_loads(r->feed);
+}
+
 bool kube_registry_has_sealed(const struct kube_registry *r)
 {
     return kube_feed_has_sealed(r->feed);

@@ -240,6 +240,7 @@ struct kube_request {
     struct kube_store_part *parts; /* written with the object: addresses taken, released; quotas */
     size_t n_parts;
     unsigned parts_lost; /* times that somebody else had written one of them */
+    uint64_t load;       /* kube_registry_n_loads at its start; 0: its caches were not loaded */
     uint64_t seen;      /* what the caches have to show before the next try; 0: all that is there */
     struct list expiry; /* among those that wait for a lease */
     struct list turn;   /* among those that are charged, or wait to be */

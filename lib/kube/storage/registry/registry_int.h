@@ -113,6 +113,10 @@ void request_proceed(struct kube_request *q, int outcome);
 /* The answer is there, or `err` says why not. The request's last use. */
 void request_end(struct kube_request *q, int err);
 
+/* Refuses the request unless the caches have been loaded since its start. Admission would take a
+ * webhook, policy or quota that is not loaded for one that does not exist. */
+KVS_MUST_USE int request_check_loaded(struct kube_request *q);
+
 /* Brings the caches up to date, then starts again. */
 void request_refresh(struct kube_request *q);
 

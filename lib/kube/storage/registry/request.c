@@ -109,6 +109,15 @@ void request_end(struct kube_request *q, int err)
 
 static void request_start(struct kube_request *q);
 
+int request_check_loaded(struct kube_request *q)
+{
+    if (q->load == kube_registry_n_loads(q->registry)) {
+        return 0;
+    }
+    kube_status_loading(&q->status);
+    return KVS_E_INVALID;
+}
+
 static void request_waited(struct kube_cache_wait *w)
 {
     struct kube_request *q = container_of(w, struct kube_request, wait);
@@ -519,19 +528,26 @@ static int request_check_verb(struct kube_request *q)
     return 0;
 }
 
-void kube_registry_connect(struct kube_registry *r, struct kube_request *q)
+static void request_enter(struct kube_registry *r, struct kube_request *q)
 {
+    enum kube_loaded needed =
+        kube_is_admitted_early(q->route->resource) ? KUBE_LOADED_EARLY : KUBE_LOADED_ALL;
+
     kvs_assert(request_is_idle(q));
     q->registry = r;
     q->state = REQUEST_NEW;
+    q->load = kube_registry_loaded(r) >= needed ? kube_registry_n_loads(r) : 0;
+}
+
+void kube_registry_connect(struct kube_registry *r, struct kube_request *q)
+{
+    request_enter(r, q);
     request_proceed(q, request_connect(q));
 }
 
 void kube_registry_ask(struct kube_registry *r, struct kube_request *q, enum kube_hook_stage stage)
 {
-    kvs_assert(request_is_idle(q));
-    q->registry = r;
-    q->state = REQUEST_NEW;
+    request_enter(r, q);
     q->dry_run = q->query->dry_run;
     request_proceed(q, request_ask_at(q, stage));
 }
@@ -541,9 +557,7 @@ int kube_registry_submit(struct kube_registry *r, struct kube_request *q)
     int err;
 
     kvs_assert(q->route->kind == KUBE_ROUTE_RESOURCE);
-    kvs_assert(request_is_idle(q));
-    q->registry = r;
-    q->state = REQUEST_NEW;
+    request_enter(r, q);
     q->dry_run = q->query->dry_run;
     err = request_check_size(q);
     if (err == 0) {

@@ -542,18 +542,6 @@ bool request_is_built(const struct kube_request *q)
 }
 
 /* The last step always has an outcome. */
-/* Admission would take a webhook, policy or quota that is not loaded yet for one that does not
- * exist. The caches can start to load again during any wait of a request. */
-static int request_check_loaded(struct kube_request *q)
-{
-    if (kube_registry_loaded(q->registry) >=
-        (kube_is_admitted_early(q->route->resource) ? KUBE_LOADED_EARLY : KUBE_LOADED_ALL)) {
-        return 0;
-    }
-    kube_status_loading(&q->status);
-    return KVS_E_INVALID;
-}
-
 int request_go_on(struct kube_request *q)
 {
     int outcome = request_check_loaded(q);

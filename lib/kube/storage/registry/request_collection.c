@@ -323,8 +323,11 @@ int request_delete_collection(struct kube_request *q)
 {
     struct kube_cache *cache = kube_registry_cache(q->registry, q->route->resource);
     struct collection *c;
-    int err;
+    int err = request_check_loaded(q);
 
+    if (err != 0) {
+        return err;
+    }
     if (cache != NULL && !q->is_fresh) {
         return REQUEST_REFRESH;
     }

@@ -1,0 +1,141 @@
+#include "kube/api/api_sealed.h"
+
+#include "base/attr.h"
+#include "base/view.h"
+#include "kube/api/api_auth.h"
+#include "kube/api/users/wait.h"
+
+enum { REMOVALS_AGE_MS = 5000 };
+
+/* --- admission -------------------------------------------------------------------------------- */
+
+static bool is_admitted(const struct kube_route *route)
+{
+    const unsigned streams =
+        (unsigned)KUBE_SUB_EXEC | KUBE_SUB_ATTACH | KUBE_SUB_PORTFORWARD | KUBE_SUB_PROXY;
+
+    return (route->sub & streams) != 0 ||
+           (route->action != KUBE_ACTION_GET && route->action != KUBE_ACTION_LIST &&
+            route->action != KUBE_ACTION_WATCH);
+}
+
+/* Their own configuration passes no webhook or policy, so it can still be repaired. Kubelets and
+ * extension servers need reviews for all their clients. */
+static bool passes_hooks(const struct kube_route *route)
+{
+    return route->resource->storage != NULL &&
+           !view_equal_str(route->group, "admissionregistration.k8s.io");
+}
+
+static bool may_take_resources(const struct kube_route *route)
+{
+    enum kube_resource_id id = route->resource->id;
+
+    return route->namespace.len > 0 && route->resource->storage != NULL &&
+           route->action != KUBE_ACTION_DELETE && route->action != KUBE_ACTION_DELETECOLLECTION &&
+           (route->sub == KUBE_SUB_RESIZE ||
+            (route->sub == KUBE_SUB_NONE &&
+             (route->action == KUBE_ACTION_CREATE || id == KUBE_RES_POD || id == KUBE_RES_SERVICE ||
+              id == KUBE_RES_PERSISTENT_VOLUME_CLAIM)));
+}
+
+static const struct {
+    enum kube_resource_id resource;
+    enum kube_plugin plugin;
+    bool (*applies)(const struct kube_route *route);
+} guards[] = {
+    {KUBE_RES_MUTATING_ADMISSION_POLICY, KUBE_PLUGIN_MUTATING_POLICY, passes_hooks},
+    {KUBE_RES_MUTATING_ADMISSION_POLICY_BINDING, KUBE_PLUGIN_MUTATING_POLICY, passes_hooks},
+    {KUBE_RES_MUTATING_WEBHOOK_CONFIGURATION, KUBE_PLUGIN_MUTATING_WEBHOOK, passes_hooks},
+    {KUBE_RES_VALIDATING_ADMISSION_POLICY, KUBE_PLUGIN_VALIDATING_POLICY, passes_hooks},
+    {KUBE_RES_VALIDATING_ADMISSION_POLICY_BINDING, KUBE_PLUGIN_VALIDATING_POLICY, passes_hooks},
+    {KUBE_RES_VALIDATING_WEBHOOK_CONFIGURATION, KUBE_PLUGIN_VALIDATING_WEBHOOK, passes_hooks},
+    {KUBE_RES_LIMIT_RANGE, KUBE_PLUGIN_LIMIT_RANGER, may_take_resources},
+    {KUBE_RES_RESOURCE_QUOTA, KUBE_PLUGIN_RESOURCE_QUOTA, may_take_resources},
+};
+
+static const struct kube_resource *missing_guard(const struct api_call *c)
+{
+    if (!kube_registry_has_sealed(c->api->registry) || c->route.kind != KUBE_ROUTE_RESOURCE ||
+        !is_admitted(&c->route)) {
+        return NULL;
+    }
+    for (size_t i = 0; i < ARRAY_LEN(guards); i++) {
+        const struct kube_resource *r = kube_resource_of(guards[i].resource);
+        const struct kube_cache *cache = kube_registry_cache(c->api->registry, r);
+
+        if (cache != NULL && cache->sealed && api_has_plugin(c->api, guards[i].plugin) &&
+            guards[i].applies(&c->route)) {
+            return r;
+        }
+    }
+    return NULL;
+}
+
+bool api_sealed_refuse(struct api_call *c)
+{
+    const struct kube_resource *guard = missing_guard(c);
+    struct kube_status status;
+
+    if (guard == NULL) {
+        return false;
+    }
+    kube_status_init(&status);
+    kube_status_internal(&status,
+                         "admission cannot decrypt one of the %s; add its key to "
+                         "--encryption-provider-config",
+                         guard->plural);
+    api_reply_status(c, &status);
+    kube_status_fini(&status);
+    return true;
+}
+
+/* --- removed machines ------------------------------------------------------------------------- */
+
+/* If the list itself cannot be read, refusing every certificate would lock out the administrator
+ * who has to repair it. */
+static void removals_read(struct kube_store_read *r)
+{
+    struct kube_api *api = container_of(r, struct kube_api, removals.read);
+    struct kube_removed *removed = &api->auth->removed;
+    struct kube_item *item = NULL;
+    struct list due;
+    int err = r->status;
+
+    if (err == 0 && r->found) {
+        err = kube_cache_item(removed->secrets, VIEW_LITERAL(KUBE_REMOVED_KEY), r->value,
+                              r->mod_revision, &item);
+    }
+    err = err != 0 ? err : kube_removed_set(removed, item);
+    if (err != 0) {
+        log_error(api->log, "cannot read the list of removed machines; their certificates may work",
+                  LOG_STR("reason", kvs_strerror(err)));
+    }
+    kube_item_unref(item);
+    api->removals.due_ms = loop_now_ms(api->loop) + REMOVALS_AGE_MS;
+    list_init(&due);
+    list_splice_back(&due, &api->removals.waiting);
+    api_wait_end(api, &due);
+}
+
+bool api_sealed_awaits_removals(struct api_call *c)
+{
+    struct kube_api *api = c->api;
+    struct api_removals *r = &api->removals;
+
+    if (!api->auth->removed.secrets->sealed || loop_now_ms(api->loop) < r->due_ms) {
+        return false;
+    }
+    if (list_empty(&r->waiting)) {
+        BUF(key);
+
+        buf_printf(&key, "%ssecrets/" KUBE_REMOVED_KEY, kube_registry_prefix(api->registry));
+        r->read.cb = removals_read;
+        if (key.failed ||
+            kube_store_read(kube_registry_store(api->registry), buf_view(&key), &r->read) != 0) {
+            return false;
+        }
+    }
+    api_wait_begin(c, &r->waiting);
+    return true;
+}
