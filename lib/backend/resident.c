@@ -17,6 +17,7 @@
 
 #include "backend/backend_int.h"
 #include "base/alloc.h"
+#include "base/process_memory.h"
 
 /* Small enough to come from the heap and not from a mapping of its own; together nearly all that
  * glibc gives to one heap (64 MiB). */
@@ -27,7 +28,7 @@
 enum {
     SMALL_FILE_BYTES = 512 << 10, /* stays mapped: the faults would cost more than it takes */
     SCAN_LOOK_VALUES = 1024,
-    SCAN_MINOR_FAULTS = 768, /* each maps 64 KiB, or a larger folio */
+    SCAN_MAPPED_BYTES = 48 << 20,
     SCAN_MAJOR_FAULTS = 8,
     FILLER_BYTES = 1 << 20, /* the smaller of LMDB's lists */
 };
@@ -51,6 +52,21 @@ void backend_release_map(struct backend *b)
     }
 }
 
+/* Counting faults would not do: one maps 64 KiB, or a folio of up to 2 MiB. The process's other
+ * files count too, which at worst releases the map once more. Without /proc it is always released.
+ */
+static void scan_limit_map(struct backend *b)
+{
+    uint64_t mapped = process_memory().mapped_bytes;
+
+    if (mapped == 0 || mapped > b->mapped_bytes + SCAN_MAPPED_BYTES) {
+        (void)madvise(b->map.base, b->map.bytes, MADV_DONTNEED);
+        b->mapped_bytes = process_memory().mapped_bytes;
+    } else if (mapped < b->mapped_bytes) {
+        b->mapped_bytes = mapped;
+    }
+}
+
 void backend_note_scan(struct backend_txn *txn, size_t n)
 {
     struct backend *b = txn->backend;
@@ -60,9 +76,8 @@ void backend_note_scan(struct backend_txn *txn, size_t n)
         b->map.base == NULL || getrusage(RUSAGE_SELF, &usage) != 0) {
         return;
     }
-    if (usage.ru_minflt - b->minor_faults > SCAN_MINOR_FAULTS) {
-        b->minor_faults = usage.ru_minflt;
-        (void)madvise(b->map.base, b->map.bytes, MADV_DONTNEED);
+    if (usage.ru_minflt != atomic_exchange(&b->minor_faults, usage.ru_minflt)) {
+        scan_limit_map(b);
     }
     if (usage.ru_majflt - atomic_exchange(&b->major_faults, usage.ru_majflt) > SCAN_MAJOR_FAULTS &&
         !atomic_exchange(&b->reads_ahead, true)) {

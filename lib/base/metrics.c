@@ -8,6 +8,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/process_memory.h"
+
 void metrics_observe_ns(struct metrics_histogram *h, uint64_t ns)
 {
     uint64_t bound_ns = 1000000;
@@ -149,25 +151,17 @@ double metrics_start_time_s(void)
 
 void metrics_process(struct buf *b)
 {
-    unsigned long size_pages = 0;
-    unsigned long resident_pages = 0;
+    const struct process_memory memory = process_memory();
     struct rusage usage = {0};
     struct rlimit files = {0};
-    FILE *statm = fopen("/proc/self/statm", "re");
-    uint64_t page = (uint64_t)sysconf(_SC_PAGESIZE);
     uint64_t fds = metrics_open_fds();
 
-    if (statm != NULL) {
-        if (fscanf(statm, "%lu %lu", &size_pages, &resident_pages) != 2) {
-            resident_pages = 0;
-        }
-        (void)fclose(statm);
-    }
     (void)getrusage(RUSAGE_SELF, &usage);
     (void)getrlimit(RLIMIT_NOFILE, &files);
     metrics_gauge(b, "process_resident_memory_bytes", "Resident memory in bytes.",
-                  resident_pages * page);
-    metrics_gauge(b, "process_virtual_memory_bytes", "Virtual memory in bytes.", size_pages * page);
+                  memory.resident_bytes);
+    metrics_gauge(b, "process_virtual_memory_bytes", "Virtual memory in bytes.",
+                  memory.virtual_bytes);
     metrics_head(b, "process_cpu_seconds_total", "counter", "User and system CPU time in seconds.");
     metrics_f64(b, "process_cpu_seconds_total", NULL,
                 (double)usage.ru_utime.tv_sec + (double)usage.ru_stime.tv_sec +

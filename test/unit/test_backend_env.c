@@ -16,6 +16,7 @@
 
 #include "backend/backend.h"
 #include "backend/backend_int.h"
+#include "base/process_memory.h"
 #include "base/view.h"
 
 struct env {
@@ -467,6 +468,45 @@ static void test_read_ahead_lasts_as_long_as_the_scan(void **state)
     backend_end(txn);
 }
 
+/* With large folios, a few faults map all of it. */
+static void test_a_scan_keeps_little_mapped(void **state)
+{
+    enum { VALUES = 32000, MAPPED_MAX = 80 << 20 };
+    static const char page[4000];
+    struct env *e = *state;
+    struct backend_txn *txn;
+    struct kvs_view value;
+    uint64_t before;
+    char key[16];
+
+    backend_unref(e->b);
+    env_open(e, 256 << 20, 4);
+    if (e->b->map.base == NULL || reads_ahead(e)) {
+        skip(); /* an emulator ignores the advice */
+    }
+    begin(e);
+    for (int i = 0; i < VALUES; i++) {
+        snprintf(key, sizeof key, "%08d", i);
+        assert_int_equal(
+            backend_put(e->w, BACKEND_CUR, view_str(key), view_make(page, sizeof page)), 0);
+    }
+    commit(e);
+    backend_release_map(e->b);
+    before = process_memory().mapped_bytes;
+    assert_true(before > 0);
+    assert_int_equal(backend_read_begin(e->b, &txn), 0);
+    for (int i = 0; i < VALUES; i++) {
+        snprintf(key, sizeof key, "%08d", i);
+        backend_note_scan(txn, 1);
+        assert_int_equal(backend_get(txn, BACKEND_CUR, view_str(key), &value), 0);
+        assert_memory_equal(value.data, page, 16);
+        if (i % 500 == 0) {
+            assert_in_range(process_memory().mapped_bytes, 1, before + MAPPED_MAX);
+        }
+    }
+    backend_end(txn);
+}
+
 /* More duplicates than fit into a page get a tree of their own, whose pages are verified, too. */
 static void test_verify_many_duplicates(void **state)
 {
@@ -500,6 +540,7 @@ int main(void)
         WITH_ENV(test_directory),
         WITH_ENV(test_size),
         WITH_ENV(test_read_ahead_lasts_as_long_as_the_scan),
+        WITH_ENV(test_a_scan_keeps_little_mapped),
         WITH_ENV(test_copy_and_replace),
         WITH_ENV(test_copy_open_refuses_other_files),
         WITH_ENV(test_verify_many_duplicates),
