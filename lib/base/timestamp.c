@@ -117,15 +117,60 @@ static int timestamp_days(int year, int month)
     return month >= 1 && month <= 12 ? days[month - 1] : 0;
 }
 
-/* Since 1970. Unlike timegm, this takes no lock. Years begin in March here, so leap days are last,
- * and are moved by one cycle of 400, so none is negative. */
+enum { DAY_OF_1970 = 865566, DAY_S = 86400, YEAR_MAX = 9999 };
+
+/* Since 1970. Years begin in March here, so leap days are last, and are moved by one cycle of 400,
+ * so none is negative. */
 static int64_t timestamp_day_number(int year, int month, int day)
 {
-    enum { DAY_OF_1970 = 865566 };
     int years = year + 400 - (month < 3);
 
     return years * 365 + years / 4 - years / 100 + years / 400 + ((month + 9) % 12 * 153 + 2) / 5 +
            day - DAY_OF_1970;
+}
+
+bool timestamp_join(const struct tm *parts, int64_t *ret_seconds)
+{
+    int year;
+    int month = parts->tm_mon + 1;
+
+    if (parts->tm_year < -1900 || parts->tm_year > YEAR_MAX - 1900) {
+        return false;
+    }
+    year = parts->tm_year + 1900;
+    if (parts->tm_mday < 1 || parts->tm_mday > timestamp_days(year, month)) {
+        return false;
+    }
+    *ret_seconds = timestamp_day_number(year, month, parts->tm_mday) * DAY_S +
+                   ((int64_t)parts->tm_hour * 60 + parts->tm_min) * 60 + parts->tm_sec;
+    return true;
+}
+
+bool timestamp_split(int64_t seconds, struct tm *ret_parts)
+{
+    int64_t first = timestamp_day_number(0, 1, 1);
+    int64_t day;
+    int second;
+    int year;
+    int month;
+
+    if (seconds < first * DAY_S || seconds >= timestamp_day_number(YEAR_MAX + 1, 1, 1) * DAY_S) {
+        return false;
+    }
+    day = first + (seconds - first * DAY_S) / DAY_S;
+    second = (int)(seconds - day * DAY_S);
+    /* Both estimates are right, or one too high. */
+    year = (int)((day - first + 2) * 400 / 146097);
+    year -= timestamp_day_number(year, 1, 1) > day;
+    month = (int)(day - timestamp_day_number(year, 1, 1)) / 29 + 1;
+    month -= month > 12 || timestamp_day_number(year, month, 1) > day;
+    *ret_parts = (struct tm){.tm_year = year - 1900,
+                             .tm_mon = month - 1,
+                             .tm_mday = (int)(day - timestamp_day_number(year, month, 1)) + 1,
+                             .tm_hour = second / 3600,
+                             .tm_min = second / 60 % 60,
+                             .tm_sec = second % 60};
+    return true;
 }
 
 static void timestamp_scan_all(struct timestamp_scan *s, bool micro, struct timestamp *ret_time)

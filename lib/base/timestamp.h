@@ -5,6 +5,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <time.h>
 
 #include "base/attr.h"
 #include "kvstore/types.h"
@@ -29,5 +30,10 @@ KVS_MUST_USE bool timestamp_parse(struct kvs_view text,
                                   bool is_micro,
                                   struct timestamp *ret_time,
                                   struct timestamp_scan *scan);
+
+/* These two are like timegm and gmtime_r for the years 0 to 9999, but take no lock. They use only
+ * the date and the time of day. False: that month has no such day, or the year is out of range. */
+KVS_MUST_USE bool timestamp_join(const struct tm *parts, int64_t *ret_seconds);
+KVS_MUST_USE bool timestamp_split(int64_t seconds, struct tm *ret_parts);
 
 #endif

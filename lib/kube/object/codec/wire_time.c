@@ -1,8 +1,6 @@
 #include "kube/object/codec/wire_time.h"
 
-#include <stdio.h>
-#include <string.h>
-#include <time.h>
+#include "base/timestamp.h"
 
 struct scan {
     const char *at;
@@ -106,19 +104,13 @@ bool kube_wire_time_parse(struct kvs_view text,
     struct tm tm = {0};
     int64_t offset;
     int32_t nanos;
-    int day;
-    time_t seconds;
+    int64_t seconds;
 
     if (!scan_date(&s, &tm) || !scan_clock(&s, &tm) || !scan_fraction(&s, micro, &nanos) ||
-        !scan_offset(&s, &offset) || s.at != s.end) {
+        !scan_offset(&s, &offset) || s.at != s.end || !timestamp_join(&tm, &seconds)) {
         return false;
     }
-    day = tm.tm_mday;
-    seconds = timegm(&tm);
-    if (tm.tm_mday != day) {
-        return false; /* the 30th of February */
-    }
-    *ret_seconds = (int64_t)seconds - offset;
+    *ret_seconds = seconds - offset;
     *ret_nanos = nanos;
     return true;
 }
@@ -126,20 +118,11 @@ bool kube_wire_time_parse(struct kvs_view text,
 size_t
 kube_wire_time_print(char to[KUBE_WIRE_TIME_TEXT_MAX], bool micro, int64_t seconds, int32_t nanos)
 {
-    time_t t = (time_t)seconds;
+    const struct kube_time time = {seconds, nanos};
     struct tm tm;
-    int n;
 
-    if (gmtime_r(&t, &tm) == NULL || tm.tm_year < -1900 || tm.tm_year > 9999 - 1900) {
+    if (!timestamp_split(seconds, &tm)) {
         return 0;
     }
-    n = snprintf(to, KUBE_WIRE_TIME_TEXT_MAX, "%04d-%02d-%02dT%02d:%02d:%02d", tm.tm_year + 1900,
-                 tm.tm_mon + 1, tm.tm_mday, tm.tm_hour, tm.tm_min, tm.tm_sec);
-    if (micro) {
-        n += snprintf(to + n, KUBE_WIRE_TIME_TEXT_MAX - (size_t)n, ".%06d",
-                      (int)(nanos / 1000) % 1000000);
-    }
-    to[n++] = 'Z';
-    to[n] = '\0';
-    return (size_t)n;
+    return micro ? kube_time_print_micro(time, to) : kube_time_print(time, to);
 }

@@ -7,8 +7,9 @@
 #include <stdint.h>
 
 #include "base/view.h"
+#include "kube/object/text/timestamp.h"
 
-#define KUBE_WIRE_TIME_TEXT_MAX 40
+#define KUBE_WIRE_TIME_TEXT_MAX KUBE_TIME_TEXT_MAX
 
 /* With `micro`, exactly six fractional digits are required; otherwise a fraction is optional and is
  * cut off. False if the text is invalid. */

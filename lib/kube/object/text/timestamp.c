@@ -65,13 +65,18 @@ static size_t timestamp_date(int64_t seconds, char text[KUBE_TIME_TEXT_MAX])
 {
     time_t at = (time_t)seconds;
     struct tm tm;
-    int n;
+    int n = 4;
 
-    if (gmtime_r(&at, &tm) == NULL) {
-        memset(&tm, 0, sizeof tm);
-        tm.tm_mday = 1;
+    if (timestamp_split(seconds, &tm)) {
+        for (int year = tm.tm_year + 1900, i = n - 1; i >= 0; i--, year /= 10) {
+            text[i] = (char)('0' + year % 10);
+        }
+    } else {
+        if (gmtime_r(&at, &tm) == NULL) {
+            tm = (struct tm){.tm_mday = 1};
+        }
+        n = snprintf(text, KUBE_TIME_TEXT_MAX, "%04d", tm.tm_year + 1900);
     }
-    n = snprintf(text, KUBE_TIME_TEXT_MAX, "%04d", tm.tm_year + 1900);
     kvs_assert(n > 0 && n + 25 < KUBE_TIME_TEXT_MAX);
     for (size_t i = 0; i < 5; i++) {
         int part = (const int[]){tm.tm_mon + 1, tm.tm_mday, tm.tm_hour, tm.tm_min, tm.tm_sec}[i];
