@@ -74,7 +74,7 @@ static bool names_context(void)
 struct context {
     const char *name;
     const char *server; /* "": there is no such context */
-    const char *ca;     /* in base64; "": it is not in the file */
+    const char *ca;     /* in base64; "": it has none */
 };
 
 static bool is_regular(const char *path)
@@ -95,6 +95,21 @@ static yyjson_mut_val *named(yyjson_mut_val *list, const char *name)
     return kube_json_list_find(list, "name", view_str(name));
 }
 
+/* A relative path starts at the folder of the kubeconfig that has it. */
+static void embed_authorities(yyjson_mut_val *clusters, const char *file)
+{
+    JSON_EACH(entry, clusters) {
+        yyjson_mut_val *cluster = json_find(entry, "cluster");
+        const char *path = json_str(cluster, "certificate-authority");
+
+        if (*path != '\0' && *json_str(cluster, "certificate-authority-data") == '\0') {
+            path = *path == '/' ? path : textf("%s/%s", files_parent(file), path);
+            json_set_str(cluster, "certificate-authority-data",
+                         is_regular(path) ? text_base64(files_read(path)) : "");
+        }
+    }
+}
+
 /* As kubectl merges files, the first value wins. `name` NULL: the current context. */
 static struct context context_in(const char *files, const char *name)
 {
@@ -107,6 +122,7 @@ static struct context context_in(const char *files, const char *name)
         yyjson_mut_val *root =
             may_read(file) ? json_from_yaml(view_str(text_of(files_read(file))), NULL) : NULL;
 
+        embed_authorities(json_find(root, "clusters"), file);
         json_extend(contexts, json_find(root, "contexts"));
         json_extend(clusters, json_find(root, "clusters"));
         if (name == NULL || *name == '\0') {

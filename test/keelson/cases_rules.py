@@ -279,6 +279,9 @@ def case_no_cluster_is_taken_for_another(keelson: Keelson) -> None:
     # That of another user or machine has the same name and address.
     write(f"{keelson.folder}/alike", re.sub(r"(certificate-authority-data: \"?)LS0t", r"\1AAAA", own))
     expect("leads to none" in keelson.run("delete", "--kubeconfig=alike", status=1), "another CA")
+    write(f"{keelson.folder}/by-path", re.sub(r"certificate-authority-data: .*",
+                                              f"certificate-authority: {os.path.relpath(folder, keelson.folder)}/pki/ca.crt", own))
+    equal(keelson.run("env", "--kubeconfig=by-path"), keelson.run("env"))
 
     # Tools such as kind add their context to the file in $KUBECONFIG, and select it.
     shared = own.replace("\nclusters:\n", "\nclusters:\n- {name: kind, cluster: {server: 'https://127.0.0.1:1'}}\n")
