@@ -16,6 +16,8 @@ from harness.webhook import webhooks
 
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"
 SECRETS = "/api/v1/namespaces/default/secrets"
+PODS = "/api/v1/namespaces/default/pods"
+POD = {"metadata": {"name": "p"}, "spec": {"containers": [{"name": "c", "image": "i"}]}}
 ADMISSION = "/apis/admissionregistration.k8s.io/v1"
 MERGE = "application/merge-patch+json"
 # What the requests for the store contain: the first page of a list has 250 keys.
@@ -41,7 +43,7 @@ def large_cluster(binary):
             server.create(LEASES, {"metadata": {"name": "n"}})
             server.create(SECRETS, {"metadata": {"name": "s"}})
             server.create("/api/v1/namespaces/default/serviceaccounts", {"metadata": {"name": "a"}})
-            server.create("/api/v1/namespaces/default/pods", {"metadata": {"name": "p"}, "spec": {
+            server.create(PODS, {"metadata": {"name": "p"}, "spec": {
                 "nodeName": "n", "serviceAccountName": "a", "containers": [{"name": "c", "image": "i"}],
                 "volumes": [{"name": "v", "secret": {"secretName": "s"}}]}})
             token = server.create("/api/v1/namespaces/default/serviceaccounts/a/token", {"spec": {
@@ -218,6 +220,31 @@ def case_lost_key_of_a_quota_stops_creating(server):
                     {"metadata": {"name": "none"}, "spec": {"hard": {"secrets": "0"}}})
     refused(server.call("POST", SECRETS, {"metadata": {"name": "s"}}), 500, "InternalError", "one of the resourcequotas")
     server.must("PATCH", f"{LEASES}/n", {"spec": {"holderIdentity": "n"}})
+
+
+def case_lost_key_of_a_budget_stops_evictions(server):
+    server.create(PODS, POD)
+    server.must("PATCH", f"{PODS}/p/status", {"status": {"phase": "Running"}})
+    lose_the_key_of(server, "poddisruptionbudgets.policy", "/apis/policy/v1/namespaces/default/poddisruptionbudgets",
+                    {"metadata": {"name": "all"}, "spec": {"selector": {}, "maxUnavailable": 0}})
+    refused(server.call("POST", f"{PODS}/p/eviction", {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "p"}}),
+            500, "InternalError", "one of the poddisruptionbudgets")
+    assert "deletionTimestamp" not in server.must("GET", f"{PODS}/p")["metadata"]
+
+
+def case_lost_key_of_a_default_class_stops_creating(server):
+    lose_the_key_of(server, "storageclasses.storage.k8s.io", "/apis/storage.k8s.io/v1/storageclasses", {
+        "metadata": {"name": "usual", "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}}, "provisioner": "a/b"})
+    refused(server.call("POST", "/api/v1/namespaces/default/persistentvolumeclaims", {"metadata": {"name": "c"}, "spec": {
+        "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}), 500, "InternalError", "storageclasses")
+
+
+def case_lost_key_of_a_definition_hides_no_objects(server):
+    lose_the_key_of(server, "customresourcedefinitions.apiextensions.k8s.io", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", {
+        "metadata": {"name": "things.example.com"},
+        "spec": {"group": "example.com", "scope": "Cluster", "names": {"plural": "things", "kind": "Thing"}, "versions": [
+            {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}]}})
+    refused(server.call("GET", "/apis/example.com/v1/things/one"), 500, "InternalError", "encrypted")
 
 
 def case_lost_key_of_a_secret_admits_no_removed_machine(server):

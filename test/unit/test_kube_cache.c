@@ -456,6 +456,7 @@ static void test_window_grows_with_the_objects(void **state)
 static void test_reset_expires(void **state)
 {
     struct fixture *f = *state;
+    struct kube_cache_watch other;
     struct kube_cache_watch w;
 
     load(f, 1);
@@ -465,9 +466,12 @@ static void test_reset_expires(void **state)
     kube_cache_wake(&f->cache);
     assert_int_equal(n_readable, 1);
     assert_true(kube_cache_watch_expired(&f->cache, &w));
-    kube_cache_watch_close(&w);
-    assert_int_equal(kube_cache_watch_open(&f->cache, &w, 1, readable), KVS_E_FUTURE_REV);
+    assert_int_equal(kube_cache_watch_open(&f->cache, &other, 1, readable), KVS_E_FUTURE_REV);
+    w.waiting = true; /* as the scheduler waits for the new list */
     kube_cache_loaded(&f->cache, 5);
+    kube_cache_wake(&f->cache);
+    assert_int_equal(n_readable, 2);
+    kube_cache_watch_close(&w);
 }
 
 struct waiter {

@@ -410,8 +410,11 @@ TEST(test_not_loaded)
     struct fixture f;
 
     fixture_init(&f);
-    f.cluster.loaded[DNS_SERVICES] = false;
-    assert_string_equal(ask(&f, "nobody.shop.svc.cluster.local A"), "SERVFAIL aa:");
+    for (unsigned i = 0; i < DNS_KIND_COUNT; i++) {
+        f.cluster.loaded[i] = false;
+        assert_string_equal(ask(&f, "nobody.shop.svc.cluster.local A"), "SERVFAIL aa:");
+        f.cluster.loaded[i] = true;
+    }
     dns_cluster_fini(&f.cluster);
 }
 

@@ -103,6 +103,18 @@ TEST_WITH(test_missing_and_unreadable_directories_differ, setup, teardown)
     assert_int_equal(f->n_found, 0);
 }
 
+TEST_WITH(test_an_unreadable_file_is_not_a_removed_one, setup, teardown)
+{
+    struct fixture *f = *state;
+    const char *path = put(f, "a.yaml", "");
+
+    put(f, "b.yaml", POD("{name: b}"));
+    assert_int_equal(unlink(path), 0);
+    assert_int_equal(symlink("/proc/self/mem", path), 0); /* reading its start fails with EIO */
+    assert_false(scan(f, f->directory));
+    assert_int_equal(f->n_found, 1);
+}
+
 TEST_WITH(test_mirror_pod, setup, teardown)
 {
     static const char expected[] =

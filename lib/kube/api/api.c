@@ -132,7 +132,12 @@ static void api_parse_again(struct api_fresh *f)
     struct kube_status status;
 
     kube_status_init(&status);
-    api_routed_to(c, api_parse(c, &status), &status);
+    if (f->status != 0) { /* 404 would say that there are no such objects */
+        kube_status_store(&status, f->status);
+        api_reply_status(c, &status);
+    } else {
+        api_routed_to(c, api_parse(c, &status), &status);
+    }
     kube_status_fini(&status);
 }
 

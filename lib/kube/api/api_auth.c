@@ -382,9 +382,11 @@ static int auth_identify(struct api_call *c, struct kube_status *status)
     int err;
 
     c->user = *kube_user_anonymous();
-    if (peer != NULL && kube_removed_may_apply(peer->common_name, peer->uid) &&
-        api_sealed_awaits_removals(c)) {
-        return API_WAITS;
+    err = peer != NULL && kube_removed_may_apply(peer->common_name, peer->uid)
+              ? api_sealed_read_removals(c, status)
+              : 0;
+    if (err != 0) {
+        return err;
     }
     err = api_check_removed(c);
     if (err == KVS_E_PERMISSION) {

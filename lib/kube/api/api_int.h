@@ -52,6 +52,7 @@ struct api_removals {
     struct kube_store_read read;
     struct list waiting; /* struct api_wait.node; not empty while the read is under way */
     uint64_t due_ms;
+    bool has_failed;
 };
 
 struct kube_api {

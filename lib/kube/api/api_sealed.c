@@ -5,7 +5,7 @@
 #include "kube/api/api_auth.h"
 #include "kube/api/users/wait.h"
 
-enum { REMOVALS_AGE_MS = 5000 };
+enum { REMOVALS_AGE_MS = 5000, REMOVALS_RETRY_MS = 500 };
 
 /* --- admission -------------------------------------------------------------------------------- */
 
@@ -39,11 +39,43 @@ static bool may_take_resources(const struct kube_route *route)
               id == KUBE_RES_PERSISTENT_VOLUME_CLAIM)));
 }
 
+/* Webhooks, policies and Pod Security read its labels. */
+static bool is_in_namespace(const struct kube_route *route)
+{
+    return route->resource->namespaced && route->resource->storage != NULL;
+}
+
+static bool creates(const struct kube_route *route, enum kube_resource_id id)
+{
+    return route->resource->id == id && route->sub == KUBE_SUB_NONE &&
+           (route->action == KUBE_ACTION_CREATE || route->action == KUBE_ACTION_PATCH);
+}
+
+static bool may_create_pod(const struct kube_route *route)
+{
+    return creates(route, KUBE_RES_POD);
+}
+
+static bool may_create_claim(const struct kube_route *route)
+{
+    return creates(route, KUBE_RES_PERSISTENT_VOLUME_CLAIM);
+}
+
+static bool may_create_ingress(const struct kube_route *route)
+{
+    return creates(route, KUBE_RES_INGRESS);
+}
+
+/* Those whose absence lets a request pass, or leaves its object without a default. */
 static const struct {
     enum kube_resource_id resource;
-    enum kube_plugin plugin;
+    enum kube_plugin plugin; /* KUBE_PLUGIN_COUNT: several */
     bool (*applies)(const struct kube_route *route);
 } guards[] = {
+    {KUBE_RES_NAMESPACE, KUBE_PLUGIN_COUNT, is_in_namespace},
+    {KUBE_RES_PRIORITY_CLASS, KUBE_PLUGIN_PRIORITY, may_create_pod},
+    {KUBE_RES_STORAGE_CLASS, KUBE_PLUGIN_DEFAULT_STORAGE_CLASS, may_create_claim},
+    {KUBE_RES_INGRESS_CLASS, KUBE_PLUGIN_DEFAULT_INGRESS_CLASS, may_create_ingress},
     {KUBE_RES_MUTATING_ADMISSION_POLICY, KUBE_PLUGIN_MUTATING_POLICY, passes_hooks},
     {KUBE_RES_MUTATING_ADMISSION_POLICY_BINDING, KUBE_PLUGIN_MUTATING_POLICY, passes_hooks},
     {KUBE_RES_MUTATING_WEBHOOK_CONFIGURATION, KUBE_PLUGIN_MUTATING_WEBHOOK, passes_hooks},
@@ -64,7 +96,8 @@ static const struct kube_resource *missing_guard(const struct api_call *c)
         const struct kube_resource *r = kube_resource_of(guards[i].resource);
         const struct kube_cache *cache = kube_registry_cache(c->api->registry, r);
 
-        if (cache != NULL && cache->sealed && api_has_plugin(c->api, guards[i].plugin) &&
+        if (cache != NULL && cache->sealed &&
+            (guards[i].plugin == KUBE_PLUGIN_COUNT || api_has_plugin(c->api, guards[i].plugin)) &&
             guards[i].applies(&c->route)) {
             return r;
         }
@@ -92,11 +125,12 @@ bool api_sealed_refuse(struct api_call *c)
 
 /* --- removed machines ------------------------------------------------------------------------- */
 
-/* If the list itself cannot be read, refusing every certificate would lock out the administrator
- * who has to repair it. */
+/* If the list itself cannot be decrypted, refusing every certificate would lock out the
+ * administrator who has to repair it. */
 static void removals_read(struct kube_store_read *r)
 {
     struct kube_api *api = container_of(r, struct kube_api, removals.read);
+    struct api_removals *removals = &api->removals;
     struct kube_removed *removed = &api->auth->removed;
     struct kube_item *item = NULL;
     struct list due;
@@ -107,35 +141,43 @@ static void removals_read(struct kube_store_read *r)
                               r->mod_revision, &item);
     }
     err = err != 0 ? err : kube_removed_set(removed, item);
-    if (err != 0) {
+    removals->has_failed = err != 0 && err != KVS_E_PERMISSION && err != KVS_E_MALFORMED;
+    if (err != 0 && !removals->has_failed) {
         log_error(api->log, "cannot read the list of removed machines; their certificates may work",
                   LOG_STR("reason", kvs_strerror(err)));
     }
     kube_item_unref(item);
-    api->removals.due_ms = loop_now_ms(api->loop) + REMOVALS_AGE_MS;
+    removals->due_ms =
+        loop_now_ms(api->loop) + (removals->has_failed ? REMOVALS_RETRY_MS : REMOVALS_AGE_MS);
     list_init(&due);
-    list_splice_back(&due, &api->removals.waiting);
+    list_splice_back(&due, &removals->waiting);
     api_wait_end(api, &due);
 }
 
-bool api_sealed_awaits_removals(struct api_call *c)
+static int removals_ask(struct kube_api *api)
+{
+    BUF(key);
+
+    buf_printf(&key, "%ssecrets/" KUBE_REMOVED_KEY, kube_registry_prefix(api->registry));
+    api->removals.read.cb = removals_read;
+    return key.failed ? KVS_E_NOMEM
+                      : kube_store_read(kube_registry_store(api->registry), buf_view(&key),
+                                        &api->removals.read);
+}
+
+int api_sealed_read_removals(struct api_call *c, struct kube_status *status)
 {
     struct kube_api *api = c->api;
     struct api_removals *r = &api->removals;
+    bool is_due = loop_now_ms(api->loop) >= r->due_ms;
 
-    if (!api->auth->removed.secrets->sealed || loop_now_ms(api->loop) < r->due_ms) {
-        return false;
+    if (!api->auth->removed.secrets->sealed || (!is_due && !r->has_failed)) {
+        return 0;
     }
-    if (list_empty(&r->waiting)) {
-        BUF(key);
-
-        buf_printf(&key, "%ssecrets/" KUBE_REMOVED_KEY, kube_registry_prefix(api->registry));
-        r->read.cb = removals_read;
-        if (key.failed ||
-            kube_store_read(kube_registry_store(api->registry), buf_view(&key), &r->read) != 0) {
-            return false;
-        }
+    if (!is_due || (list_empty(&r->waiting) && removals_ask(api) != 0)) {
+        kube_status_loading(status);
+        return KVS_E_INVALID;
     }
     api_wait_begin(c, &r->waiting);
-    return true;
+    return API_WAITS;
 }

@@ -304,6 +304,9 @@ void control_retry(struct control_sync *s, uint64_t after_ms);
  * key is looked at again. */
 bool control_has_seen(struct control_sync *s, struct kube_cache *cache, uint64_t revision);
 
+/* The same for the list of custom resources, which control_next_resource goes through. */
+bool control_knows_resources(struct control_sync *s, uint64_t revision);
+
 enum control_knowledge {
     CONTROL_KNOWN,   /* nothing is missing */
     CONTROL_PENDING, /* the cache is catching up */

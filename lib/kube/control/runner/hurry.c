@@ -53,6 +53,15 @@ bool control_has_seen(struct control_sync *s, struct kube_cache *cache, uint64_t
     return false;
 }
 
+bool control_knows_resources(struct control_sync *s, uint64_t revision)
+{
+    struct kube_cache *definitions = kube_client_cache(
+        s->control->options.client, kube_resource_of(KUBE_RES_CUSTOM_RESOURCE_DEFINITION));
+
+    return definitions == NULL || definitions->unserved ||
+           control_has_seen(s, definitions, revision);
+}
+
 bool control_get_live(struct control_sync *s,
                       const struct kube_resource *r,
                       struct kvs_view namespace,

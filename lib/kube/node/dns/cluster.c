@@ -377,6 +377,16 @@ void dns_cluster_end_list(struct dns_cluster *c, enum dns_kind kind)
     c->loaded[kind] = true;
 }
 
+bool dns_cluster_is_loaded(const struct dns_cluster *c)
+{
+    for (unsigned i = 0; i < DNS_KIND_COUNT; i++) {
+        if (!c->loaded[i]) {
+            return false;
+        }
+    }
+    return true;
+}
+
 void dns_cluster_init(struct dns_cluster *c)
 {
     *c = (struct dns_cluster){.serial = 0};

@@ -97,6 +97,9 @@ struct dns_cluster {
     bool keep_pod_names; /* of endpoints; set before the first list */
 };
 
+/* False until a list of each kind has ended. */
+bool dns_cluster_is_loaded(const struct dns_cluster *c);
+
 void dns_cluster_init(struct dns_cluster *c);
 void dns_cluster_fini(struct dns_cluster *c);
 

@@ -398,7 +398,6 @@ enum dns_result dns_zone_answer(const struct dns_zone_options *o,
         w->flags &= (uint16_t)~DNS_FLAG_AUTHORITY;
         return DNS_RESULT_NEXT;
     }
-    answer_none(&a, c->loaded[DNS_SERVICES] && c->loaded[DNS_NAMESPACES] ? DNS_NAME_ERROR
-                                                                         : DNS_SERVER_FAILURE);
+    answer_none(&a, dns_cluster_is_loaded(c) ? DNS_NAME_ERROR : DNS_SERVER_FAILURE);
     return DNS_RESULT_DONE;
 }

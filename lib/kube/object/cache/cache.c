@@ -147,6 +147,7 @@ void kube_cache_loaded(struct kube_cache *c, uint64_t revision)
     c->since = revision;
     c->floor = 0;
     c->revision = revision;
+    c->watches_due = !list_empty(&c->watches); /* the owner of an expired one may wait for this */
     c->wake_needed = true;
 }
 

@@ -61,6 +61,7 @@ struct kube_reflect {
     uint64_t revision; /* of the list, then of the last event */
     struct loop_timer pause;
     unsigned pause_ms;
+    unsigned refused_ms; /* the pause after failed watches, which a list does not reset */
 };
 
 static void reflect_start(struct kube_reflect *r);
@@ -418,6 +419,11 @@ static void reflect_on_done(struct rpc_client_call *call,
         /* A page can expire, too: then the pages take too long for the server's history. */
         r->unpaged = r->unpaged || r->token.len > 0;
         r->loaded = false;
+    }
+    if (r->state == REFLECT_WATCHING) {
+        r->refused_ms =
+            r->request.code != 500 ? 0 : backoff_next(r->refused_ms, PAUSE_LEAST_MS, PAUSE_MOST_MS);
+        r->pause_ms = r->refused_ms > r->pause_ms ? r->refused_ms : r->pause_ms;
     }
     if (r->outcome == OUTCOME_PAGE || r->outcome == OUTCOME_LISTED) {
         reflect_start(r);

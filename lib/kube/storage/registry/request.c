@@ -129,6 +129,10 @@ static void request_waited(struct kube_cache_wait *w)
 
 static void request_wait_for(struct kube_request *q, uint64_t revision)
 {
+    if (q->registry->namespaces->sealed) {
+        request_end(q, KVS_E_PERMISSION); /* that cache does not advance */
+        return;
+    }
     q->wait.cb = request_waited;
     kube_registry_wait(q->registry, q->registry->namespaces, &q->wait, revision);
 }

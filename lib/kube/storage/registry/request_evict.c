@@ -55,6 +55,10 @@ static int evict_find_budget(struct kube_request *q,
     struct kube_item *item;
 
     *ret_budget = NULL;
+    if (budgets->sealed) {
+        kube_status_internal(&q->status, "cannot decrypt one of the poddisruptionbudgets");
+        return KVS_E_INVALID;
+    }
     while ((item = kube_cache_next(budgets, &at, namespace)) != NULL) {
         yyjson_mut_val *budget;
         int err = request_decode_stored(q, budgets->resource, kube_item_json(item), item->revision,

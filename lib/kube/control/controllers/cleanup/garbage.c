@@ -205,6 +205,9 @@ static bool dependents_are_known(struct control_sync *s,
     const struct kube_resource *r;
     bool known = true;
 
+    if (is_orphaning && !control_knows_resources(s, d->item->revision)) {
+        return false;
+    }
     while ((r = control_next_resource(s->control, &at)) != NULL) {
         enum control_knowledge knowledge;
 

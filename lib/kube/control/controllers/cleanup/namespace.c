@@ -195,6 +195,7 @@ content_check(struct control_sync *s, struct content *c, const struct kube_item 
     size_t at = 0;
     const struct kube_resource *r;
 
+    c->is_partial = !control_knows_resources(s, namespace->revision) || c->is_partial;
     while ((r = control_next_resource(s->control, &at)) != NULL) {
         enum control_knowledge knowledge =
             resource_is_content(r) ? control_knows_all(s, r, namespace->name, namespace->revision)

@@ -104,7 +104,7 @@ struct chosen {
 static bool node_is_gone(struct control_sync *s, struct map *seen, struct kvs_view name)
 {
     struct pod_gc *gc = s->state;
-    uint64_t now_ms = s->now_ns / 1000000;
+    uint64_t now_ms = s->steady_ns / 1000000;
     uint64_t id = text_id(name);
     uint64_t since_ms = (uint64_t)(uintptr_t)map_get(&gc->missing, id);
 
@@ -160,7 +160,8 @@ static void choose_pod(struct control_sync *s,
     }
     node = map_get(nodes, text_id(node_name));
     if (node == NULL) {
-        if (node_is_gone(s, seen, node_name)) {
+        if (node_is_gone(s, seen, node_name) &&
+            control_has_seen(s, control_cache(s->control, "nodes"), pod->revision)) {
             c->orphaned[c->n_orphaned++] = pod;
         }
     } else if (pod->is_deleting && node_is_out_of_service(node)) {

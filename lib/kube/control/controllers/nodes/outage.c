@@ -13,7 +13,7 @@ static bool probe_is_slow(const struct control_sync *s, const struct outage *o)
 void outage_update(const struct control_sync *s, struct outage *o)
 {
     if (s->answer != NULL) {
-        o->has_failed = s->answer->status != 0 || s->answer->code >= 500;
+        o->has_failed = s->answer->status != 0 || s->answer->code >= 500 || s->answer->code == 429;
         o->n_bad += o->has_failed || probe_is_slow(s, o);
     }
     o->probed_ns = 0;

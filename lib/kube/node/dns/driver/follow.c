@@ -167,6 +167,8 @@ int follow_open(struct dns_server *s, struct kvs_error *error)
     if (o->pods) {
         follow_kind(s, DNS_PODS, NULL);
     }
+    s->cluster.loaded[DNS_SLICES] = !o->endpoints;
+    s->cluster.loaded[DNS_PODS] = !o->pods;
     return 0;
 }
 

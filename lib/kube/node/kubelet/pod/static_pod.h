@@ -32,7 +32,7 @@ struct kubelet_manifest_scan {
 
 /* Calls `found` for each manifest, in the order of the file names. Skips names that start with a
  * dot, and logs and skips invalid files. A missing directory is empty. False if the directory
- * cannot be read: the caller should keep its pods. */
+ * or one of its files cannot be read: the caller should keep its pods. */
 KVS_MUST_USE bool kubelet_manifests_scan(const struct kubelet_manifest_scan *scan);
 
 /* Replaces the pod's uid. `uid` must not point into `m`. KVS_E_NOMEM. */
