@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/number.h"
 #include "base/poison.h"
 
 #define BUF_FIRST_BYTES 256
@@ -113,12 +114,23 @@ void buf_append_le64(struct buf *b, uint64_t value)
     buf_append(b, bytes, sizeof bytes);
 }
 
+void buf_append_number(struct buf *b, uint64_t number)
+{
+    char digits[NUMBER_DIGITS_MAX];
+
+    buf_append_view(b, view_between(digits, number_put(digits, number)));
+}
+
 void buf_printf(struct buf *b, const char *format, ...)
 {
-    size_t room = b->failed || KVS_POISONS ? 0 : b->capacity - b->len;
     va_list args;
+    size_t room;
     int len;
 
+    if (b->data == NULL) {
+        (void)buf_reserve(b, 1); /* or a short text would be formatted twice */
+    }
+    room = b->failed || KVS_POISONS ? 0 : b->capacity - b->len;
     va_start(args, format);
     len = vsnprintf(room == 0 ? NULL : (char *)b->data + b->len, room, format, args);
     va_end(args);

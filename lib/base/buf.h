@@ -44,6 +44,7 @@ void buf_append_str(struct buf *b, const char *text);
 void buf_append_u8(struct buf *b, uint8_t value);
 void buf_append_le32(struct buf *b, uint32_t value);
 void buf_append_le64(struct buf *b, uint64_t value);
+void buf_append_number(struct buf *b, uint64_t number); /* in decimal digits */
 void buf_printf(struct buf *b, const char *format, ...) KVS_PRINTF(2, 3);
 
 /* `text` as a JSON string, with its quotes. Only what has to be escaped is. */

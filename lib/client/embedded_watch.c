@@ -25,6 +25,7 @@ struct node_stream {
     struct client_stream *stream;
     struct list waiting; /* of struct node_event: arrived while paused */
     struct loop_task deliver;
+    size_t unwoken_bytes; /* of receipts that wait for the node's next wake-up */
     bool paused;
     bool closing; /* `close` has been sent */
     int end_code;
@@ -240,13 +241,24 @@ static void node_stream_close(struct node_stream *ns, int code)
     embedded_send(ns->owner, &ns->close);
 }
 
+/* The node needs its credit back only before that runs out, and waking it is expensive. */
+static bool event_send_receipt(struct node_stream *ns, struct node_event *e)
+{
+    ns->unwoken_bytes += e->cost_bytes;
+    if (e->cost_bytes > 0 && ns->unwoken_bytes < WATCH_CREDIT_BYTES / 4) {
+        return local_queue(ns->owner->node, &e->msg.task);
+    }
+    ns->unwoken_bytes = 0;
+    return local_post(ns->owner->node, &e->msg.task);
+}
+
 static void event_deliver(struct node_stream *ns, struct node_event *e)
 {
     struct kvs_watch_resp *resp = e->resp;
 
     e->resp = NULL;
     ns->stream->on_message(ns->stream, resp);
-    if (!local_post(ns->owner->node, &e->msg.task)) {
+    if (!event_send_receipt(ns, e)) {
         event_free(e);
     }
 }

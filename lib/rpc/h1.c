@@ -292,7 +292,9 @@ static const char *h1_reason(unsigned status)
 static void h1_put_framing(struct h1 *h, struct buf *b, size_t length)
 {
     if (length != SIZE_MAX) {
-        buf_printf(b, "Content-Length: %zu\r\n", length);
+        buf_append_str(b, "Content-Length: ");
+        buf_append_number(b, length);
+        buf_append_str(b, "\r\n");
     } else if (h->parser.http_minor > 0) {
         h->chunked = true;
         buf_append_str(b, "Transfer-Encoding: chunked\r\n");
@@ -343,7 +345,11 @@ void h1_call_headers(struct rpc_call *c,
         h->answering = true;
     }
     buf_init(&b);
-    buf_printf(&b, "HTTP/1.1 %u %s\r\n", status, h1_reason(status));
+    buf_append_str(&b, "HTTP/1.1 ");
+    buf_append_number(&b, status);
+    buf_append_u8(&b, ' ');
+    buf_append_str(&b, h1_reason(status));
+    buf_append_str(&b, "\r\n");
     h1_put_field(&b, "Date", http_date(c->server));
     if (content_type != NULL) {
         h1_put_field(&b, "Content-Type", content_type);

@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/number.h"
 #include "base/view.h"
 #include "rpc/rpc_call_int.h"
 #include "rpc/websocket.h"
@@ -60,16 +61,14 @@ static void http_h2_headers(struct rpc_call *c,
     size_t n = 0;
 
     kvs_assert(n_fields <= RPC_HTTP_FIELDS_MAX);
-    out[n++] =
-        h2_field(":status", number, (size_t)snprintf(number, sizeof number, "%u", status % 1000));
+    out[n++] = h2_field(":status", number, (size_t)(number_put(number, status % 1000) - number));
     out[n++] = h2_field("date", date, strlen(date));
     out[n - 1].flags = NGHTTP2_NV_FLAG_NONE; /* it is written anew before this leaves */
     if (content_type != NULL) {
         out[n++] = h2_field("content-type", content_type, strlen(content_type));
     }
     if (length != SIZE_MAX) {
-        out[n++] =
-            h2_field("content-length", size, (size_t)snprintf(size, sizeof size, "%zu", length));
+        out[n++] = h2_field("content-length", size, (size_t)(number_put(size, length) - size));
     }
     for (size_t i = 0; i < n_fields; i++) {
         if (!http_field_is_safe(&fields[i])) {

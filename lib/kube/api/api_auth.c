@@ -163,7 +163,7 @@ static int auth_credential(struct api_call *c, const struct stream_peer *peer)
     if (len == 0) {
         return 0;
     }
-    (void)snprintf(text, sizeof prefix + len, "%s%s", prefix, peer->fingerprint);
+    memcpy(stpcpy(text, prefix), peer->fingerprint, len + 1);
     *value = view_str(text);
     *extra = (struct kube_user_extra){VIEW_LITERAL("authentication.kubernetes.io/credential-id"),
                                       value, 1};

@@ -355,9 +355,11 @@ void kube_cache_progress(struct kube_cache *c, uint64_t revision)
 {
     if (revision > c->revision) {
         c->revision = revision;
-        c->wake_needed = true;
+        c->wake_needed = c->wake_needed || !list_empty(&c->waiters);
     }
-    cache_trim(c);
+    if (c->window_size > c->window_least) { /* each event comes here for every cache */
+        cache_trim(c);
+    }
 }
 
 /* Callbacks may remove any watch or waiter, so lists are detached first. */

@@ -398,10 +398,12 @@ item_describe(const struct kube_resource *r, struct kvs_view key, yyjson_val *ro
 struct kube_item *
 kube_item_draft(const struct kube_resource *r, struct kvs_view key, yyjson_mut_val *object)
 {
+    enum { LEVELS = 4 }; /* item_describe reads as deep as status.conditions[0].type */
     KVS_UNZEROED yyjson_val values[DRAFT_VALUES_MAX];
 
-    return kube_json_flatten(object, values, ARRAY_LEN(values)) ? item_describe(r, key, values)
-                                                                : NULL;
+    return kube_json_flatten(object, LEVELS, values, ARRAY_LEN(values))
+               ? item_describe(r, key, values)
+               : NULL;
 }
 
 static int item_from_doc(const struct kube_resource *r,

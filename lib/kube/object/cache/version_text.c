@@ -1,10 +1,8 @@
 #include "kube/object/cache/version_text.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
-enum { REVISION_TEXT_MAX = 24 };
+#include "base/number.h"
 
 /* Behind the next `what` in the text; 0 if there is none. */
 static size_t after(struct kvs_view text, size_t from, const char *what)
@@ -51,12 +49,19 @@ bool kube_version_find(struct kvs_view text, size_t *ret_begin, size_t *ret_end)
     return *ret_end > 0;
 }
 
+struct kvs_view kube_version_member(uint64_t revision, char to[KUBE_VERSION_MEMBER_MAX])
+{
+    char *end = number_put(stpcpy(to, ",\"resourceVersion\":\""), revision);
+
+    *end++ = '"';
+    return view_between(to, end);
+}
+
 struct rcbuf *kube_version_splice(struct kvs_view text, size_t begin, size_t end, uint64_t revision)
 {
     const char *at = text.data;
-    char version[sizeof ",\"resourceVersion\":\"\"" + REVISION_TEXT_MAX];
-    size_t len =
-        (size_t)snprintf(version, sizeof version, ",\"resourceVersion\":\"%" PRIu64 "\"", revision);
+    char version[KUBE_VERSION_MEMBER_MAX];
+    size_t len = kube_version_member(revision, version).len;
     struct rcbuf *json = rcbuf_new(begin + len + text.len - end);
 
     if (json != NULL) {

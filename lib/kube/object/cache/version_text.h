@@ -9,6 +9,11 @@
  * if the text is not as servers write built-in kinds. */
 bool kube_version_find(struct kvs_view text, size_t *ret_begin, size_t *ret_end);
 
+enum { KUBE_VERSION_MEMBER_MAX = 48 };
+
+/* Writes the member as it stands in that place, with its leading comma. The result is in `to`. */
+struct kvs_view kube_version_member(uint64_t revision, char to[KUBE_VERSION_MEMBER_MAX]);
+
 /* The text with `revision` in that place; NULL if out of memory. */
 KVS_MUST_USE struct rcbuf *
 kube_version_splice(struct kvs_view text, size_t begin, size_t end, uint64_t revision);

@@ -78,15 +78,19 @@ int kube_json_adopt(yyjson_mut_doc *doc,
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion) */
-static yyjson_val *
-flatten_ring(yyjson_mut_val *from, size_t n, yyjson_val *to, const yyjson_val *limit)
+static yyjson_val *flatten_ring(
+    yyjson_mut_val *from, size_t n, unsigned levels, yyjson_val *to, const yyjson_val *limit)
 {
     for (; n > 0 && to < limit; n--, from = from->next) {
         yyjson_val *value = to++;
 
         *value = (yyjson_val){from->tag, from->uni};
         if (unsafe_yyjson_is_ctn(from)) {
-            to = flatten_ring(ring_first(from), ring_size(from), to, limit);
+            if (levels == 0) {
+                unsafe_yyjson_set_len(value, 0);
+            } else {
+                to = flatten_ring(ring_first(from), ring_size(from), levels - 1, to, limit);
+            }
             if (to == NULL) {
                 return NULL;
             }
@@ -96,9 +100,9 @@ flatten_ring(yyjson_mut_val *from, size_t n, yyjson_val *to, const yyjson_val *l
     return n == 0 ? to : NULL;
 }
 
-bool kube_json_flatten(yyjson_mut_val *value, yyjson_val *to, size_t room)
+bool kube_json_flatten(yyjson_mut_val *value, unsigned levels, yyjson_val *to, size_t room)
 {
-    return flatten_ring(value, 1, to, to + room) != NULL;
+    return flatten_ring(value, 1, levels, to, to + room) != NULL;
 }
 
 /* Strings never change, so a copy within one document can point to the original. */

@@ -11,8 +11,9 @@ KVS_MUST_USE int kube_json_adopt(yyjson_mut_doc *doc,
                                  unsigned depth_max,
                                  yyjson_mut_val **ret_value);
 
-/* The reverse: lays `value` out from `to` on, as the parser would. Shares its strings. False if it
- * has more than `room` values. */
-bool kube_json_flatten(yyjson_mut_val *value, yyjson_val *to, size_t room);
+/* The reverse: lays `value` out from `to` on, as the parser would. Shares its strings. Lists and
+ * objects that are `levels` below it are left empty. False if that takes more than `room` values.
+ */
+bool kube_json_flatten(yyjson_mut_val *value, unsigned levels, yyjson_val *to, size_t room);
 
 #endif

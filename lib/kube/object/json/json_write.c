@@ -1,6 +1,7 @@
 /* Writes trees as text. yyjson's writer allocates its own buffer for each call, so the structure
  * and the common leaves are written here, straight into the caller's buffer. */
 #include "base/alloc.h"
+#include "base/number.h"
 #include "kube/object/json/json.h"
 #include "kube/object/json/ring.h"
 #include "kube/object/json/plain.h"
@@ -20,18 +21,6 @@ static int write_by_library(struct buf *to, yyjson_mut_val *value, yyjson_write_
     buf_append(to, text, text == NULL ? 0 : len);
     kvs_free(text);
     return to->failed ? KVS_E_NOMEM : 0;
-}
-
-static char *put_number(char *to, uint64_t number)
-{
-    char digits[20];
-    size_t at = sizeof digits;
-
-    do {
-        digits[--at] = (char)('0' + number % 10);
-        number /= 10;
-    } while (number > 0);
-    return short_copy(to, view_make(digits + at, sizeof digits - at));
 }
 
 static inline char *put_string(struct buf *to, yyjson_mut_val *value)
@@ -72,7 +61,7 @@ static inline char *put_leaf(struct buf *to, yyjson_mut_val *value)
         return unsafe_yyjson_get_len(value) == 0 ? at + 2 : NULL;
     }
     if (unsafe_yyjson_is_int(value) && value->uni.i64 >= 0) {
-        return put_number(at, value->uni.u64);
+        return number_put(at, value->uni.u64);
     }
     return unsafe_yyjson_is_true(value)    ? short_copy(at, VIEW_LITERAL("true"))
            : unsafe_yyjson_is_false(value) ? short_copy(at, VIEW_LITERAL("false"))

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/search.h"
 #include "base/view.h"
 #include "kube/object/json/json.h"
 #include "kube/object/json/json_member.h"
@@ -400,8 +401,8 @@ static bool text_may_overlap(struct kvs_view text, const struct kube_field_set *
     for (size_t i = 0; set != NULL && i < set->n; i++) {
         const struct kube_element *e = &set->nodes[i].element;
 
-        if (e->kind != KUBE_ELEMENT_FIELD || !plain_is(e->name) ||
-            memmem(text.data, text.len, e->name.data, e->name.len) != NULL) {
+        if (e->kind != KUBE_ELEMENT_FIELD || !plain_is(e->name) || e->name.len == 0 ||
+            view_search(text, e->name) != NULL) {
             return true;
         }
     }

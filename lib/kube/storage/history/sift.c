@@ -2,10 +2,12 @@
  * searched for here therefore match only members, though at any depth. */
 #include "kube/storage/history/sift.h"
 
+#include "base/search.h"
+
 /* What precedes the first `word`, or all. */
 static struct kvs_view up_to(struct kvs_view text, const char *word)
 {
-    const char *at = text.len == 0 ? NULL : memmem(text.data, text.len, word, strlen(word));
+    const char *at = view_search(text, view_str(word));
 
     return at == NULL ? text : view_between(text.data, at);
 }

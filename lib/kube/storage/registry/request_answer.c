@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/view.h"
+#include "kube/object/cache/version_text.h"
 #include "kube/object/kinds/convert.h"
 #include "kube/storage/registry/registry_int.h"
 
@@ -54,6 +55,7 @@ static bool answer_from_value(struct kube_request *q, uint64_t revision)
 {
     struct kvs_view value = buf_view(&q->value);
     size_t at = q->draft.version_at;
+    char version[KUBE_VERSION_MEMBER_MAX];
 
     if (revision == 0 || !request_answers_with_value(q)) {
         return false;
@@ -61,7 +63,7 @@ static bool answer_from_value(struct kube_request *q, uint64_t revision)
     q->code = request_code(q);
     (void)buf_reserve(&q->json, value.len + 64);
     buf_append(&q->json, value.data, at);
-    buf_printf(&q->json, ",\"resourceVersion\":\"%llu\"", (unsigned long long)revision);
+    buf_append_view(&q->json, kube_version_member(revision, version));
     buf_append_view(&q->json, view_skip(value, at));
     return true;
 }

@@ -592,6 +592,7 @@ static int request_build_change(struct kube_request *q, struct kvs_view stored, 
     if (err == 0 && q->batch.is_on && !q->batch.had_versions &&
         q->route->action != KUBE_ACTION_DELETE) {
         buf_clear(&q->value);
+        (void)buf_reserve(&q->value, 2 * q->batch.bytes); /* as request_encode will */
         buf_append_view(&q->value, stored);
         err = q->value.failed ? KVS_E_NOMEM : 0;
         q->batch.step = err == 0 ? compute_open : NULL;

@@ -1,8 +1,9 @@
 #include "kube/storage/registry/tap.h"
 
-#include <stdio.h>
+#include <string.h>
 
 #include "base/view.h"
+#include "kube/object/cache/version_text.h"
 #include "kube/storage/encryption/covers.h"
 #include "kube/storage/registry/feed_int.h"
 #include "kube/storage/registry/registry_int.h"
@@ -52,7 +53,7 @@ int kube_registry_replaced(struct kube_registry *r, const struct kvs_kv *kv, str
 {
     const struct kube_feed_target *t = feed_target(r->feed, kv->key);
     const struct kube_item *item;
-    char version[64];
+    char version[KUBE_VERSION_MEMBER_MAX];
     uint8_t *at;
     size_t len;
 
@@ -69,8 +70,7 @@ int kube_registry_replaced(struct kube_registry *r, const struct kvs_kv *kv, str
     if (to->failed) {
         return KVS_E_NOMEM;
     }
-    len = (size_t)snprintf(version, sizeof version, ",\"resourceVersion\":\"%llu\"",
-                           (unsigned long long)item->revision);
+    len = kube_version_member(item->revision, version).len;
     at = memmem(to->data, to->len, version, len);
     if (at != NULL) {
         to->len -= len;
