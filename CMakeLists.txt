@@ -13,6 +13,7 @@ list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/cmake)
 include(GNUInstallDirs)
 include(CheckLinkerFlag)
 include(KeelsonOptions)  # warnings, sanitizers, hardening
+include(KeelsonProfile)  # profile-guided builds
 include(KeelsonDeps)     # packages, found by name
 include(KeelsonModule)   # kvs_module(), kvs_program(), kvs_unit_tests()
 include(KeelsonProto)    # kvs_proto_library()
@@ -64,7 +65,7 @@ add_subdirectory(examples)
 add_subdirectory(test)
 add_subdirectory(bench)
 
-# `make build`: what is installed and what `make bench` runs, without the tests.
+# `make build`: what is installed and what the benchmarks run, without the tests.
 add_custom_target(programs)
 get_property(programs GLOBAL PROPERTY KVS_PROGRAMS)
 foreach(target ${programs} kvstored kvctl kvstore kvstore_static kvsbench)

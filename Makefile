@@ -304,7 +304,7 @@ crowd conformance shim-suites envtest kubectl-tests manifests etcd-tests vm ipvs
 ROUNDS ?= 3
 
 BENCH_REAL = $$(test ! -x "$(UPSTREAM)/kube-apiserver" || echo --real "$(UPSTREAM)")
-bench: build ## benchmark the store against etcd 3.5, then the control plane and a node against Kubernetes 1.34; ROUNDS (3)
+bench: shipped ## benchmark the store against etcd 3.5, then the control plane and a node against Kubernetes 1.34; ROUNDS (3)
 	@test -x "$(UPSTREAM)/kube-apiserver" || tools/peers "$(PEERS)" || echo "bench: Kubernetes is missing and will not be compared"
 	@tools/etcd-3.5 $(BUILD)/etcd-3.5
 	@bench/run --etcd $(BUILD)/etcd-3.5/etcd --rounds $(ROUNDS) $(BUILD)/bin
@@ -324,7 +324,7 @@ instructions: build need-deps ## check that the main requests take no more instr
 	@tools/earlier-release --servers $(LAST_RELEASE) $(BUILD)/releases/keelson-$(LAST_RELEASE)
 	@bench/instructions $(BUILD)/releases/keelson-$(LAST_RELEASE)/bin $(BUILD)/bin
 
-full-scale: build need-deps ## check Kubernetes' scalability objectives with NODES (5000) simulated nodes; DIR keeps the cluster
+full-scale: shipped need-deps ## check Kubernetes' scalability objectives with NODES (5000) simulated nodes; DIR keeps the cluster
 	@bench/full $(addprefix --nodes=,$(NODES)) $(addprefix --dir=,$(DIR)) $(BUILD)/bin
 
 soak: build need-deps ## check that memory levels off over a million simulated pods and 5,000 real ones (root; hours)
@@ -386,8 +386,23 @@ install-library: library ## build and install only libkvstore, its headers and i
 combined: build ## build the servers as packages have them: one shared library, and launchers
 	@cmake --build --preset release --target combined -j $(JOBS)
 
-packages: need-deps-packages combined console ## build Debian packages in build/packages, each with a list of its contents
-	@tools/package $(BUILD)/release $(BUILD)/packages deb
+PROFILE ?= $(BUILD)/profile.tgz
+TRAINED := kvstored kvctl kube-apiserver kube-scheduler kube-controller-manager hollow-nodes keelson
+
+profile: need-deps
+	@$(call configure,training)
+	@cmake --build --preset training --target $(TRAINED) -j $(JOBS)
+	@[ -e $(PROFILE) ] && [ -z "$$(find $(BUILD)/training/bin -newer $(PROFILE))" ] || test/training/run $(BUILD)/training $(PROFILE)
+
+shipped: need-deps-build $(if $(filter file,$(origin PROFILE)),profile) ## build as for a release, guided by a training run or by PROFILE; build/bin then leads to these programs
+	@cmake --preset shipped -DKVS_PROFILE=$(abspath $(PROFILE)) -DKVS_ARCHIVE_ROOT=$(ARCHIVE_ROOT) >$(BUILD)/cmake-shipped.log 2>&1 || \
+		{ cat $(BUILD)/cmake-shipped.log; exit 1; }
+	@cmake --build --preset shipped --target programs combined -j $(JOBS)
+	@test/install/hardening $(BUILD)/shipped
+	@ln -sfn shipped/bin $(BUILD)/bin
+
+packages: need-deps-packages shipped console ## build Debian packages in build/packages, each with a list of its contents
+	@tools/package $(BUILD)/shipped $(BUILD)/packages deb
 	@tools/package-contents $(BUILD)/packages/*.deb
 	@ls $(BUILD)/packages/*.deb
 
@@ -396,12 +411,10 @@ FOREIGN = $(filter-out $(NATIVE),amd64 arm64)
 ARCH ?= amd64 arm64
 
 dist: need-debian-12 need-signing-key need-deps-packages console $(addprefix dist-programs-,$(ARCH)) ## build archives, packages and images in build/dist; ARCH (amd64 arm64), SIGNING_KEY
-	@tools/dist $(if $(SIGNING_KEY),--sign "$(SIGNING_KEY)") $(ARCH)
+	@tools/dist --profile "$(PROFILE)" $(if $(SIGNING_KEY),--sign "$(SIGNING_KEY)") $(ARCH)
 
 dist-programs-$(NATIVE): need-deps-build sysroot-$(NATIVE)
-	@cmake --preset release -DKVS_ARCHIVE_ROOT=$(abspath $(BUILD))/sysroot-$(NATIVE) >$(BUILD)/cmake-release.log 2>&1 || \
-		{ cat $(BUILD)/cmake-release.log; exit 1; }
-	@$(MAKE) --no-print-directory combined
+	@$(MAKE) --no-print-directory shipped ARCHIVE_ROOT=$(abspath $(BUILD))/sysroot-$(NATIVE)
 dist-programs-$(FOREIGN): cross ;
 
 need-signing-key:

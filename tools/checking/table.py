@@ -48,6 +48,7 @@ NIGHTLY = (
     Check("cluster-sim-faults", "cluster-sim-faults", 15, "test/sim"),
     Check("nemesis", "nemesis SECONDS=3600", 65, "test/nemesis"),
     Check("damage", "damage CASES=3000", 30, "test/damage"),
+    Check("profile", "profile", 10, "test/training"),
     Check("releases", "releases", 10, "test/integration"),
     Check("etcd-tests-3.4", "etcd-tests ETCD_TESTS=3.4", 20, "test/etcd"),
     Check("etcd-tests-3.5", "etcd-tests ETCD_TESTS=3.5", 20, "test/etcd"),
@@ -88,7 +89,7 @@ RELEASE = (
     Check("robustness", "robustness SUITE=$SUITES/etcd-robustness", 120, "test/nemesis"),
     Check("installs", "installs SUITE=$SUITES/installs", 20, "test/preview"),
     Check("upgrade-0.3.0", "cluster-upgrade FROM=8432b834", 30, "test/cluster"),
-    Check("packages", "packages", 10),
+    Check("packages", "packages", 20),
     Check("cross-test", "cross-test", 60),
     Check("dist-test", "dist dist-test", 60),
     Check("dist-cluster", "dist cluster DIST=build/dist", 60),
@@ -109,5 +110,5 @@ RELEASE = (
 SETS = {"ci": ALWAYS + SLOW, "postponed": SLOW, "nightly": SLOW + NIGHTLY, "release": ALWAYS + SLOW + NIGHTLY + RELEASE}
 
 # These check nothing, or they run checks of this table in another way.
-OTHER_TARGETS = ("help", "help-all", "run", "run-store", "build", "install", "install-library", "clean", "deps", "format",
+OTHER_TARGETS = ("help", "help-all", "run", "run-store", "build", "shipped", "install", "install-library", "clean", "deps", "format",
                  "reference", "unit", "test-all", "tsan", "peers", "ci", "postponed", "nightly", "release-check")
