@@ -19,6 +19,7 @@ SECRETS = "/api/v1/namespaces/default/secrets"
 PODS = "/api/v1/namespaces/default/pods"
 POD = {"metadata": {"name": "p"}, "spec": {"containers": [{"name": "c", "image": "i"}]}}
 ADMISSION = "/apis/admissionregistration.k8s.io/v1"
+DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 MERGE = "application/merge-patch+json"
 # What the requests for the store contain: the first page of a list has 250 keys.
 FIRST_PAGE = b"/registry/configmaps/"
@@ -173,9 +174,9 @@ def case_loading_again_ends_writes_that_are_under_way(server):
         return {"allowed": may_answer.wait(STEP_S)}
 
     with large_cluster(server.binary) as (server, relay, _, kvctl), webhooks(server.folder, {"/": slowly}) as hooks:
-        rules = FORBIDS_UPDATES["webhooks"][0]["rules"]
+        hook = hooks.hook("slow.example.com", "/", rules=FORBIDS_UPDATES["webhooks"][0]["rules"], timeoutSeconds=30)
         server.create(f"{ADMISSION}/mutatingwebhookconfigurations",
-                      {"metadata": {"name": "slow"}, "webhooks": [hooks.hook("slow.example.com", "/", rules=rules, timeoutSeconds=30)]})
+                      {"metadata": {"name": "slow"}, "webhooks": [hook]})
         patched = begin(server, "PATCH", f"{SECRETS}/s", {"data": {"a": "YQ=="}})
         assert asked.wait(STEP_S)
         lose_the_watch(server, relay)
@@ -234,17 +235,34 @@ def case_lost_key_of_a_budget_stops_evictions(server):
 
 def case_lost_key_of_a_default_class_stops_creating(server):
     lose_the_key_of(server, "storageclasses.storage.k8s.io", "/apis/storage.k8s.io/v1/storageclasses", {
-        "metadata": {"name": "usual", "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}}, "provisioner": "a/b"})
+        "metadata": {"name": "usual", "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}},
+        "provisioner": "a/b"})
     refused(server.call("POST", "/api/v1/namespaces/default/persistentvolumeclaims", {"metadata": {"name": "c"}, "spec": {
         "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}), 500, "InternalError", "storageclasses")
 
 
 def case_lost_key_of_a_definition_hides_no_objects(server):
-    lose_the_key_of(server, "customresourcedefinitions.apiextensions.k8s.io", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", {
+    lose_the_key_of(server, "customresourcedefinitions.apiextensions.k8s.io", DEFINITIONS, {
         "metadata": {"name": "things.example.com"},
         "spec": {"group": "example.com", "scope": "Cluster", "names": {"plural": "things", "kind": "Thing"}, "versions": [
             {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}]}})
     refused(server.call("GET", "/apis/example.com/v1/things/one"), 500, "InternalError", "encrypted")
+    equal(server.call("GET", "/apis/apps/v1/things")[0], 404)
+
+
+def case_lost_key_of_objects_that_another_server_writes(server):
+    """A server does not start with these."""
+    with large_cluster(server.binary) as (server, _, _, kvctl):
+        def seal(resource):
+            kvctl("put", f"/registry/{resource}/lost", "k8s:enc:aesgcm:v1:other:" + "x" * 40)
+            server.until(lambda: f'"resource":"{resource}"' in server.whole_log(), f"the {resource}")
+
+        seal("priorityclasses")
+        refused(server.call("POST", PODS, {**POD, "metadata": {"name": "new"}}), 500, "InternalError", "priorityclasses")
+        server.must("PATCH", f"{PODS}/p", {"metadata": {"labels": {"a": "b"}}})
+        seal("namespaces")
+        refused(server.call("PATCH", f"{PODS}/p", {"metadata": {"labels": None}}, MERGE), 500, "InternalError", "namespaces")
+        refused(server.call("DELETE", "/api/v1/nodes"), 500, "InternalError", "encrypted")
 
 
 def case_lost_key_of_a_secret_admits_no_removed_machine(server):

@@ -22,6 +22,7 @@ struct fixture {
     size_t n_paths;
     struct kubelet_manifest found[FILES_MAX];
     size_t n_found;
+    size_t n_unreadable;
 };
 
 static int setup(void **state)
@@ -55,6 +56,12 @@ static const char *put(struct fixture *f, const char *name, const char *text)
     return memcpy(f->paths[f->n_paths++], path, sizeof path);
 }
 
+static void note(void *ctx, const char *path)
+{
+    (void)path;
+    ((struct fixture *)ctx)->n_unreadable++;
+}
+
 static int keep(void *ctx, const char *path, struct kubelet_manifest *m)
 {
     struct fixture *f = ctx;
@@ -67,8 +74,12 @@ static int keep(void *ctx, const char *path, struct kubelet_manifest *m)
 
 static bool scan(struct fixture *f, const char *directory)
 {
-    return kubelet_manifests_scan(&(struct kubelet_manifest_scan){
-        .directory = directory, .node = "n1", .now_ms = 1500, .found = keep, .ctx = f});
+    return kubelet_manifests_scan(&(struct kubelet_manifest_scan){.directory = directory,
+                                                                  .node = "n1",
+                                                                  .now_ms = 1500,
+                                                                  .found = keep,
+                                                                  .unreadable = note,
+                                                                  .ctx = f});
 }
 
 TEST_WITH(test_files_are_selected_and_sorted, setup, teardown)
@@ -111,8 +122,9 @@ TEST_WITH(test_an_unreadable_file_is_not_a_removed_one, setup, teardown)
     put(f, "b.yaml", POD("{name: b}"));
     assert_int_equal(unlink(path), 0);
     assert_int_equal(symlink("/proc/self/mem", path), 0); /* reading its start fails with EIO */
-    assert_false(scan(f, f->directory));
+    assert_true(scan(f, f->directory));
     assert_int_equal(f->n_found, 1);
+    assert_int_equal(f->n_unreadable, 1);
 }
 
 TEST_WITH(test_mirror_pod, setup, teardown)

@@ -132,7 +132,8 @@ static void api_parse_again(struct api_fresh *f)
     struct kube_status status;
 
     kube_status_init(&status);
-    if (f->status != 0) { /* 404 would say that there are no such objects */
+    /* 404 would say that there are no such objects. */
+    if (f->status != 0 && kube_group_find(c->access.group) == NULL) {
         kube_status_store(&status, f->status);
         api_reply_status(c, &status);
     } else {

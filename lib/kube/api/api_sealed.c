@@ -1,6 +1,7 @@
 #include "kube/api/api_sealed.h"
 
 #include "base/attr.h"
+#include "base/search.h"
 #include "base/view.h"
 #include "kube/api/api_auth.h"
 #include "kube/api/users/wait.h"
@@ -21,56 +22,61 @@ static bool is_admitted(const struct kube_route *route)
 
 /* Their own configuration passes no webhook or policy, so it can still be repaired. Kubelets and
  * extension servers need reviews for all their clients. */
-static bool passes_hooks(const struct kube_route *route)
+static bool passes_hooks(const struct api_call *c)
 {
-    return route->resource->storage != NULL &&
-           !view_equal_str(route->group, "admissionregistration.k8s.io");
+    return c->route.resource->storage != NULL &&
+           !view_equal_str(c->route.group, "admissionregistration.k8s.io");
 }
 
-static bool may_take_resources(const struct kube_route *route)
+static bool may_take_resources(const struct api_call *c)
 {
-    enum kube_resource_id id = route->resource->id;
+    enum kube_resource_id id = c->route.resource->id;
 
-    return route->namespace.len > 0 && route->resource->storage != NULL &&
-           route->action != KUBE_ACTION_DELETE && route->action != KUBE_ACTION_DELETECOLLECTION &&
-           (route->sub == KUBE_SUB_RESIZE ||
-            (route->sub == KUBE_SUB_NONE &&
-             (route->action == KUBE_ACTION_CREATE || id == KUBE_RES_POD || id == KUBE_RES_SERVICE ||
-              id == KUBE_RES_PERSISTENT_VOLUME_CLAIM)));
+    return c->route.namespace.len > 0 && c->route.resource->storage != NULL &&
+           c->route.action != KUBE_ACTION_DELETE &&
+           c->route.action != KUBE_ACTION_DELETECOLLECTION &&
+           (c->route.sub == KUBE_SUB_RESIZE ||
+            (c->route.sub == KUBE_SUB_NONE &&
+             (c->route.action == KUBE_ACTION_CREATE || id == KUBE_RES_POD ||
+              id == KUBE_RES_SERVICE || id == KUBE_RES_PERSISTENT_VOLUME_CLAIM)));
 }
 
 /* Webhooks, policies and Pod Security read its labels. */
-static bool is_in_namespace(const struct kube_route *route)
+static bool is_in_namespace(const struct api_call *c)
 {
-    return route->resource->namespaced && route->resource->storage != NULL;
+    return c->route.resource->namespaced && c->route.resource->storage != NULL;
 }
 
-static bool creates(const struct kube_route *route, enum kube_resource_id id)
+static bool creates(const struct api_call *c, enum kube_resource_id id)
 {
-    return route->resource->id == id && route->sub == KUBE_SUB_NONE &&
-           (route->action == KUBE_ACTION_CREATE || route->action == KUBE_ACTION_PATCH);
+    struct kvs_view type;
+
+    return c->route.resource->id == id && c->route.sub == KUBE_SUB_NONE &&
+           (c->route.action == KUBE_ACTION_CREATE ||
+            (rpc_call_header(c->call, "content-type", &type) &&
+             view_contains(type, "apply-patch")));
 }
 
-static bool may_create_pod(const struct kube_route *route)
+static bool may_create_pod(const struct api_call *c)
 {
-    return creates(route, KUBE_RES_POD);
+    return creates(c, KUBE_RES_POD);
 }
 
-static bool may_create_claim(const struct kube_route *route)
+static bool may_create_claim(const struct api_call *c)
 {
-    return creates(route, KUBE_RES_PERSISTENT_VOLUME_CLAIM);
+    return creates(c, KUBE_RES_PERSISTENT_VOLUME_CLAIM);
 }
 
-static bool may_create_ingress(const struct kube_route *route)
+static bool may_create_ingress(const struct api_call *c)
 {
-    return creates(route, KUBE_RES_INGRESS);
+    return creates(c, KUBE_RES_INGRESS);
 }
 
 /* Those whose absence lets a request pass, or leaves its object without a default. */
 static const struct {
     enum kube_resource_id resource;
     enum kube_plugin plugin; /* KUBE_PLUGIN_COUNT: several */
-    bool (*applies)(const struct kube_route *route);
+    bool (*applies)(const struct api_call *c);
 } guards[] = {
     {KUBE_RES_NAMESPACE, KUBE_PLUGIN_COUNT, is_in_namespace},
     {KUBE_RES_PRIORITY_CLASS, KUBE_PLUGIN_PRIORITY, may_create_pod},
@@ -98,7 +104,7 @@ static const struct kube_resource *missing_guard(const struct api_call *c)
 
         if (cache != NULL && cache->sealed &&
             (guards[i].plugin == KUBE_PLUGIN_COUNT || api_has_plugin(c->api, guards[i].plugin)) &&
-            guards[i].applies(&c->route)) {
+            guards[i].applies(c)) {
             return r;
         }
     }

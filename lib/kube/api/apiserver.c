@@ -1,6 +1,6 @@
 /* Order of life: certificates, store, registry (lists everything), first objects, addresses put
  * right, the folder's objects, HTTP, the service that leads here; backwards when a signal comes:
- * HTTP drains, registry, client, node. */
+ * HTTP drains, registry, client, node. In a large cluster, HTTP begins during the list. */
 #include "kube/api/apiserver.h"
 
 #include <signal.h>
@@ -22,6 +22,7 @@
 #include "kube/api/users/decide.h"
 #include "kube/api/users/login.h"
 #include "kube/api/apiserver_files.h"
+#include "kube/api/apiserver_options.h"
 #include "kube/api/apiserver_renewal.h"
 #include "kube/api/apiserver_trial.h"
 #include "kube/api/bootstrap.h"
@@ -88,38 +89,6 @@ struct apiserver {
     uint64_t n_loads; /* of the registry, when the initial objects were begun */
     int status;
 };
-
-void kube_apiserver_options_init(struct kube_apiserver_options *options)
-{
-    *options = (struct kube_apiserver_options){
-        .store = "embedded:default.keelson",
-        .bind_address = "0.0.0.0",
-        .port = 6443,
-        .health_ports = {.controller_manager = 10257, .scheduler = 10259},
-        .cert_dir = "default.keelson/pki",
-        .issuer = "https://kubernetes.default.svc.cluster.local",
-        .service_ips = KUBE_SERVICE_IPS,
-        .node_ports = KUBE_NODE_PORTS,
-        .reads_max = 400,
-        .writes_max = 200,
-        .fairness = true,
-        .request_timeout_ms = 60000,
-        .login = {.webhook_version = "v1beta1", .webhook_ttl_ms = 120000},
-        .decisions = {.flags = {.version = "v1beta1",
-                                .allowed_ttl_ms = 300000,
-                                .denied_ttl_ms = 30000}},
-        .store_prefix = "/registry/",
-        .compaction_ms = KUBE_COMPACTION_DEFAULT,
-        .audit_webhook = {.buffer_size = 10000,
-                          .batch_size = 400,
-                          .wait_ms = 30000,
-                          .backoff_ms = 10000,
-                          .qps = 10,
-                          .burst = 15},
-        .history_age_ms = 86400000,
-        .history_megabytes = 64,
-        .log_level = LOG_INFO};
-}
 
 static int apiserver_error(struct kvs_error *error, int code, const char *what, const char *why)
 {
@@ -475,37 +444,6 @@ static void apiserver_shown(void *ctx)
     if (s->options->ready != NULL) {
         s->options->ready(s->options->ready_ctx, kube_api_port(s->api));
     }
-}
-
-/* A flag that writes which bypass this server would not honour; NULL if there is none. */
-static const char *apiserver_strict_setting(const struct kube_apiserver_options *o)
-{
-    const struct kube_admission_config *a = o->admission;
-    const struct {
-        bool is_set;
-        const char *flag;
-    } settings[] = {
-        {o->encryption != NULL, "--encryption-provider-config"},
-        {o->audit_policy != NULL, "--audit-policy-file"},
-        {memchr(o->gates.is_switched, true, sizeof o->gates.is_switched) != NULL,
-         "--feature-gates"},
-        {kube_gates_minor(&o->gates) != KUBE_MINOR_DEFAULT, "--emulated-version"},
-        {o->not_served != NULL, "--runtime-config"},
-        {a != NULL && (a->plugins & KUBE_PLUGINS_OPTIONAL) != 0, "--enable-admission-plugins"},
-        {a != NULL && a->doc != NULL, "--admission-control-config-file"},
-        {a != NULL && !a->allows_privileged, "--allow-privileged=false"},
-        {a != NULL && a->not_ready_s != KUBE_TOLERATION_S,
-         "--default-not-ready-toleration-seconds"},
-        {a != NULL && a->unreachable_s != KUBE_TOLERATION_S,
-         "--default-unreachable-toleration-seconds"},
-    };
-
-    for (size_t i = 0; i < ARRAY_LEN(settings); i++) {
-        if (settings[i].is_set) {
-            return settings[i].flag;
-        }
-    }
-    return NULL;
 }
 
 static void apiserver_peers_listed(void *ctx, const struct kube_store_list *list)

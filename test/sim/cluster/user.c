@@ -2,6 +2,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/search.h"
 #include "base/view.h"
 #include "kube/object/json/yaml.h"
 #include "kube/storage/client/https_call.h"
@@ -96,7 +97,9 @@ static void request_answered(struct kube_call *call)
 {
     struct user_request *r = container_of(call, struct user_request, call);
 
-    if (call->status != 0 || call->code > 500) {
+    /* kubectl also repeats a request after 429 with a time to wait. */
+    if (call->status != 0 || call->code > 500 ||
+        (call->code == 429 && view_contains(call->json, "loading its caches"))) {
         sim_after(process, 2000, request_send, r);
         return;
     }

@@ -304,9 +304,6 @@ void control_retry(struct control_sync *s, uint64_t after_ms);
  * key is looked at again. */
 bool control_has_seen(struct control_sync *s, struct kube_cache *cache, uint64_t revision);
 
-/* The same for the list of custom resources, which control_next_resource goes through. */
-bool control_knows_resources(struct control_sync *s, uint64_t revision);
-
 enum control_knowledge {
     CONTROL_KNOWN,   /* nothing is missing */
     CONTROL_PENDING, /* the cache is catching up */
@@ -320,6 +317,9 @@ enum control_knowledge control_knows_all(struct control_sync *s,
                                          const struct kube_resource *r,
                                          struct kvs_view namespace,
                                          uint64_t revision);
+
+/* The same for the definitions of the custom resources that control_next_resource goes through. */
+enum control_knowledge control_knows_resources(struct control_sync *s, uint64_t revision);
 
 /* Looks at another key of this controller, soon. */
 void control_queue(struct control_sync *s, struct kvs_view key);

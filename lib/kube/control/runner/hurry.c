@@ -53,15 +53,6 @@ bool control_has_seen(struct control_sync *s, struct kube_cache *cache, uint64_t
     return false;
 }
 
-bool control_knows_resources(struct control_sync *s, uint64_t revision)
-{
-    struct kube_cache *definitions = kube_client_cache(
-        s->control->options.client, kube_resource_of(KUBE_RES_CUSTOM_RESOURCE_DEFINITION));
-
-    return definitions == NULL || definitions->unserved ||
-           control_has_seen(s, definitions, revision);
-}
-
 bool control_get_live(struct control_sync *s,
                       const struct kube_resource *r,
                       struct kvs_view namespace,
@@ -133,6 +124,16 @@ enum control_knowledge control_knows_all(struct control_sync *s,
     }
     control_again(s, UNLISTED_RETRY_MS);
     return CONTROL_UNKNOWN;
+}
+
+enum control_knowledge control_knows_resources(struct control_sync *s, uint64_t revision)
+{
+    const struct kube_resource *r = kube_resource_of(KUBE_RES_CUSTOM_RESOURCE_DEFINITION);
+    const struct kube_cache *definitions = kube_client_cache(s->control->options.client, r);
+
+    return definitions == NULL || definitions->unserved
+               ? CONTROL_KNOWN
+               : control_knows_all(s, r, VIEW_LITERAL(""), revision);
 }
 
 void control_close_hurries(struct control *c, bool only_deleted)

@@ -194,6 +194,18 @@ static void queue_dependent(struct control_sync *s, const struct dependent *d)
     }
 }
 
+static bool is_known(struct control_sync *s,
+                     yyjson_mut_val *object,
+                     const struct kube_resource *r,
+                     enum control_knowledge knowledge)
+{
+    if (knowledge == CONTROL_UNKNOWN) {
+        control_event(s, object, "Warning", "DependentsUnknown",
+                      "Deletion is blocked: %s cannot be listed", control_name(r));
+    }
+    return knowledge == CONTROL_KNOWN;
+}
+
 /* False while a dependent may be missing from the caches. One that is missed by orphaning is
  * deleted, so then the built-in caches have to be up to date, too. */
 static bool dependents_are_known(struct control_sync *s,
@@ -205,21 +217,17 @@ static bool dependents_are_known(struct control_sync *s,
     const struct kube_resource *r;
     bool known = true;
 
-    if (is_orphaning && !control_knows_resources(s, d->item->revision)) {
+    if (is_orphaning && !is_known(s, object, kube_resource_of(KUBE_RES_CUSTOM_RESOURCE_DEFINITION),
+                                  control_knows_resources(s, d->item->revision))) {
         return false;
     }
     while ((r = control_next_resource(s->control, &at)) != NULL) {
-        enum control_knowledge knowledge;
-
         if (kube_resource_is_event(r) || (d->item->namespace.len > 0 && !r->namespaced)) {
             continue;
         }
-        knowledge = control_knows_all(s, r, d->item->namespace, d->item->revision);
-        if (knowledge == CONTROL_UNKNOWN) {
-            control_event(s, object, "Warning", "DependentsUnknown",
-                          "Deletion is blocked: %s cannot be listed", control_name(r));
-        }
-        known = known && knowledge == CONTROL_KNOWN;
+        known = is_known(s, object, r,
+                         control_knows_all(s, r, d->item->namespace, d->item->revision)) &&
+                known;
     }
     return known;
 }

@@ -188,6 +188,16 @@ static struct content content_delete(struct control_sync *s, yyjson_mut_val *nam
     return c;
 }
 
+static void
+content_note(struct content *c, const struct kube_resource *r, enum control_knowledge knowledge)
+{
+    c->is_partial = c->is_partial || knowledge == CONTROL_PENDING;
+    if (knowledge == CONTROL_UNKNOWN) {
+        c->unlisted = r;
+        c->n_unlisted++;
+    }
+}
+
 /* What cannot be listed may be there, and so may what a lagging cache does not show yet. */
 static void
 content_check(struct control_sync *s, struct content *c, const struct kube_item *namespace)
@@ -195,16 +205,11 @@ content_check(struct control_sync *s, struct content *c, const struct kube_item 
     size_t at = 0;
     const struct kube_resource *r;
 
-    c->is_partial = !control_knows_resources(s, namespace->revision) || c->is_partial;
+    content_note(c, kube_resource_of(KUBE_RES_CUSTOM_RESOURCE_DEFINITION),
+                 control_knows_resources(s, namespace->revision));
     while ((r = control_next_resource(s->control, &at)) != NULL) {
-        enum control_knowledge knowledge =
-            resource_is_content(r) ? control_knows_all(s, r, namespace->name, namespace->revision)
-                                   : CONTROL_KNOWN;
-
-        c->is_partial = c->is_partial || knowledge == CONTROL_PENDING;
-        if (knowledge == CONTROL_UNKNOWN) {
-            c->unlisted = r;
-            c->n_unlisted++;
+        if (resource_is_content(r)) {
+            content_note(c, r, control_knows_all(s, r, namespace->name, namespace->revision));
         }
     }
 }

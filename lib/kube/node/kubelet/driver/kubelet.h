@@ -695,8 +695,10 @@ struct kubelet {
     struct list stale_mirrors; /* mirror pods that are being deleted; static.c */
     struct loop_timer static_timer;
     struct loop_timer rotation_timer;
-    bool static_loaded;      /* the folder has been read, or there is none */
-    bool static_waiting;     /* for a pod of the same name to end */
+    bool static_loaded;   /* the folder has been read, or there is none */
+    bool static_waiting;  /* for a pod of the same name to end */
+    bool static_in_doubt; /* a manifest cannot be read, soon after the start */
+    uint64_t static_opened_ms;
     uint64_t static_seen;    /* how the folder looked when it was read last */
     uint64_t static_read_ms; /* on the loop's clock */
     struct watched *services;

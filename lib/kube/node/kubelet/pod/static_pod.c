@@ -102,8 +102,7 @@ static int manifest_parse(struct kubelet_manifest *m, struct kvs_view text, stru
     return 0;
 }
 
-/* False if a file is there and cannot be read now. */
-static bool scan_file(const struct kubelet_manifest_scan *scan, const char *name)
+static void scan_file(const struct kubelet_manifest_scan *scan, const char *name)
 {
     struct kubelet_manifest m = {.doc = NULL};
     struct kvs_error error = {0};
@@ -115,9 +114,11 @@ static bool scan_file(const struct kubelet_manifest_scan *scan, const char *name
     (void)path_format(path, sizeof path, "%s/%s", scan->directory, name);
     err = text_file_read(path, KUBE_JSON_BYTES_MAX, &text, &error);
     if (err == KVS_E_IO && stat(path, &info) == 0 && S_ISREG(info.st_mode)) {
-        log_warn(scan->log, "cannot read a static pod manifest; no static pod is removed meanwhile",
-                 LOG_STR("why", error.msg));
-        return false;
+        log_warn(scan->log, "cannot read a static pod manifest", LOG_STR("why", error.msg));
+        if (scan->unreadable != NULL) {
+            scan->unreadable(scan->ctx, path);
+        }
+        return;
     }
     if (err == 0) {
         err = manifest_parse(&m, buf_view(&text), &error);
@@ -133,26 +134,24 @@ static bool scan_file(const struct kubelet_manifest_scan *scan, const char *name
                  LOG_STR("why", error.msg[0] != '\0' ? error.msg : kvs_strerror(err)));
     }
     yyjson_mut_doc_free(m.doc);
-    return true;
 }
 
 bool kubelet_manifests_scan(const struct kubelet_manifest_scan *scan)
 {
     struct dirent **files = NULL;
     int n = scandir(scan->directory, &files, NULL, alphasort);
-    bool is_complete = true;
 
     if (n < 0) {
         return errno == ENOENT;
     }
     for (int i = 0; i < n; i++) {
         if (files[i]->d_name[0] != '.') {
-            is_complete = scan_file(scan, files[i]->d_name) && is_complete;
+            scan_file(scan, files[i]->d_name);
         }
         free(files[i]);
     }
     free(files);
-    return is_complete;
+    return true;
 }
 
 /* --- mirror pods ------------------------------------------------------------------------------ */

@@ -27,12 +27,13 @@ struct kubelet_manifest_scan {
     int64_t now_ms;   /* since 1970 */
     struct log *log;
     kubelet_manifest_fn *found;
+    void (*unreadable)(void *ctx, const char *path); /* hears of such files; may be NULL */
     void *ctx;
 };
 
 /* Calls `found` for each manifest, in the order of the file names. Skips names that start with a
  * dot, and logs and skips invalid files. A missing directory is empty. False if the directory
- * or one of its files cannot be read: the caller should keep its pods. */
+ * cannot be read: the caller should keep its pods. */
 KVS_MUST_USE bool kubelet_manifests_scan(const struct kubelet_manifest_scan *scan);
 
 /* Replaces the pod's uid. `uid` must not point into `m`. KVS_E_NOMEM. */

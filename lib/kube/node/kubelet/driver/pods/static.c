@@ -18,7 +18,13 @@
 #include "kube/node/kubelet/driver/kubelet.h"
 #include "kube/node/kubelet/pod/static_pod.h"
 
-enum { LOOK_MS = 1000, SHOW_AGAIN_MS = 1000, DELETE_AGAIN_MS = 2000, UID_BYTES = 40 };
+enum {
+    UNREADABLE_WAIT_MS = 60000,
+    LOOK_MS = 1000,
+    SHOW_AGAIN_MS = 1000,
+    DELETE_AGAIN_MS = 2000,
+    UID_BYTES = 40
+};
 
 struct static_pod {
     struct list node; /* of kubelet->static_pods */
@@ -27,6 +33,7 @@ struct static_pod {
     char mirror[UID_BYTES]; /* uid of its mirror pod; "": there is none */
     struct pod *pod;        /* NULL: the previous version of the pod is still terminating */
     struct loop_timer show;
+    uint64_t file; /* the checksum of its path */
     bool listed;
     bool showing;
     bool gone; /* freed with the answer */
@@ -253,6 +260,25 @@ static int static_take_over(const struct kubelet *k, const char *path, struct ku
     return uid[0] != '\0' ? kubelet_manifest_set_uid(m, uid) : 0;
 }
 
+static uint64_t static_file(const char *path)
+{
+    return checksum64(path, strlen(path), 0);
+}
+
+/* Its pod stays. At the start that pod is unknown, and would be cleaned up as a leftover. */
+static void static_keep(void *ctx, const char *path)
+{
+    struct kubelet *k = ctx;
+
+    LIST_FOREACH(it, &k->static_pods)
+    {
+        struct static_pod *s = list_entry(it, struct static_pod, node);
+
+        s->listed = s->listed || s->file == static_file(path);
+    }
+    k->static_in_doubt = loop_now_ms(k->loop) < k->static_opened_ms + UNREADABLE_WAIT_MS;
+}
+
 static int static_add(void *ctx, const char *path, struct kubelet_manifest *m)
 {
     struct kubelet *k = ctx;
@@ -263,7 +289,10 @@ static int static_add(void *ctx, const char *path, struct kubelet_manifest *m)
     int err;
 
     if (s != NULL) {
-        s->listed = s->listed || strcmp(s->manifest.hash, m->hash) == 0;
+        if (strcmp(s->manifest.hash, m->hash) == 0) {
+            s->listed = true;
+            s->file = static_file(path);
+        }
         return 0; /* a changed manifest is added after the old pod is removed */
     }
     err = k->static_loaded ? 0 : static_take_over(k, path, m);
@@ -276,6 +305,7 @@ static int static_add(void *ctx, const char *path, struct kubelet_manifest *m)
     s = kvs_calloc(1, sizeof *s);
     s->kubelet = k;
     s->manifest = *m;
+    s->file = static_file(path);
     m->doc = NULL;
     s->listed = true;
     loop_timer_init(k->loop, &s->show, static_show);
@@ -307,10 +337,12 @@ static void static_scan(struct kubelet *k)
                                                .now_ms = kubelet_now_ms(k),
                                                .log = k->log,
                                                .found = static_add,
+                                               .unreadable = static_keep,
                                                .ctx = k};
     bool is_known;
 
     k->static_waiting = false;
+    k->static_in_doubt = false;
     LIST_FOREACH(it, &k->static_pods)
     {
         list_entry(it, struct static_pod, node)->listed = false;
@@ -328,7 +360,7 @@ static void static_scan(struct kubelet *k)
             k->static_waiting = k->static_waiting || s->pod == NULL;
         }
     }
-    k->static_loaded = k->static_loaded || is_known;
+    k->static_loaded = k->static_loaded || (is_known && !k->static_in_doubt);
 }
 
 /* A hash of the files' metadata, to detect changes without reading them. */
@@ -376,6 +408,7 @@ void static_open(struct kubelet *k)
     list_init(&k->stale_mirrors);
     loop_timer_init(k->loop, &k->static_timer, static_look);
     k->static_loaded = k->settings.static_pods == NULL;
+    k->static_opened_ms = loop_now_ms(k->loop);
     if (!k->static_loaded) {
         loop_timer_start(&k->static_timer, 1);
     }
