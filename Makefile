@@ -392,7 +392,8 @@ TRAINED := kvstored kvctl kube-apiserver kube-scheduler kube-controller-manager 
 profile: need-deps
 	@$(call configure,training)
 	@cmake --build --preset training --target $(TRAINED) -j $(JOBS)
-	@[ -e $(PROFILE) ] && [ -z "$$(find $(BUILD)/training/bin -newer $(PROFILE))" ] || test/training/run $(BUILD)/training $(PROFILE)
+	@[ -e $(PROFILE) ] && [ -z "$$(find $(BUILD)/training/bin test/training test/kube test/integration test/harness -type f ! -name '*.pyc' -newer $(PROFILE))" ] || \
+		test/training/run $(BUILD)/training $(PROFILE)
 
 shipped: need-deps-build $(if $(filter file,$(origin PROFILE)),profile) ## build as for a release, guided by a training run or by PROFILE; build/bin then leads to these programs
 	@cmake --preset shipped -DKVS_PROFILE=$(abspath $(PROFILE)) -DKVS_ARCHIVE_ROOT=$(ARCHIVE_ROOT) >$(BUILD)/cmake-shipped.log 2>&1 || \

@@ -1,6 +1,6 @@
 # Profile-guided builds, with GCC. docs/internals/packaging.md describes them.
 option(KVS_TRAINING "Programs write a profile to counts/ in the build directory when they exit" OFF)
-set(KVS_PROFILE "" CACHE FILEPATH "An archive from tools/train, which guides the optimiser")
+set(KVS_PROFILE "" CACHE FILEPATH "An archive from test/training/run, which guides the optimiser")
 if(NOT KVS_TRAINING AND NOT KVS_PROFILE)
   return()
 endif()

@@ -110,5 +110,5 @@ RELEASE = (
 SETS = {"ci": ALWAYS + SLOW, "postponed": SLOW, "nightly": SLOW + NIGHTLY, "release": ALWAYS + SLOW + NIGHTLY + RELEASE}
 
 # These check nothing, or they run checks of this table in another way.
-OTHER_TARGETS = ("help", "help-all", "run", "run-store", "build", "shipped", "install", "install-library", "clean", "deps", "format",
-                 "reference", "unit", "test-all", "tsan", "peers", "ci", "postponed", "nightly", "release-check")
+OTHER_TARGETS = ("help", "help-all", "run", "run-store", "build", "shipped", "install", "install-library", "clean", "deps",
+                 "format", "reference", "unit", "test-all", "tsan", "peers", "ci", "postponed", "nightly", "release-check")
