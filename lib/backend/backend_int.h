@@ -34,11 +34,13 @@ struct backend {
     atomic_int failure; /* first fatal code */
     _Atomic(const char *) damage;
     atomic_bool was_read;
-    atomic_size_t n_scanned;       /* backend_note_scan */
-    atomic_size_t n_released;      /* n_scanned at the last backend_release_map */
-    atomic_long minor_faults;      /* of the process, when a scan last looked */
-    atomic_long major_faults;      /* likewise */
-    _Atomic uint64_t mapped_bytes; /* of the process, after a scan last released the map */
+    atomic_size_t n_scanned;         /* backend_note_scan */
+    atomic_size_t n_released;        /* n_scanned at the last backend_release_map */
+    atomic_long minor_faults;        /* of the process, when a scan last looked */
+    atomic_long major_faults;        /* likewise */
+    _Atomic uint64_t mapped_bytes;   /* likewise */
+    _Atomic uint64_t released_bytes; /* the same, after a scan last released the map */
+    atomic_uint scan_slowness;       /* how often the distance between its looks has doubled */
     atomic_bool reads_ahead;
     bool sums;
     unsigned page_shift;

@@ -27,7 +27,8 @@
 
 enum {
     SMALL_FILE_BYTES = 512 << 10, /* stays mapped: the faults would cost more than it takes */
-    SCAN_LOOK_VALUES = 1024,
+    SCAN_LOOK_VALUES_MIN = 32,
+    SCAN_LOOK_VALUES_MAX = 1024,
     SCAN_MAPPED_BYTES = 48 << 20,
     SCAN_MAJOR_FAULTS = 8,
     FILLER_BYTES = 1 << 20, /* the smaller of LMDB's lists */
@@ -52,34 +53,46 @@ void backend_release_map(struct backend *b)
     }
 }
 
-/* Counting faults would not do: one maps 64 KiB, or a folio of up to 2 MiB. The process's other
- * files count too, which at worst releases the map once more. Without /proc it is always released.
- */
-static void scan_limit_map(struct backend *b)
+/* One fault maps 64 KiB, or a folio of up to 2 MiB, so neither faults nor values tell how much is
+ * mapped. The process's other files count too, which at worst releases the map once more. Without
+ * /proc it is released at each look. Returns by how much the map has grown since the last one. */
+static uint64_t scan_limit_map(struct backend *b)
 {
     uint64_t mapped = process_memory().mapped_bytes;
+    uint64_t before = atomic_exchange(&b->mapped_bytes, mapped);
 
-    if (mapped == 0 || mapped > b->mapped_bytes + SCAN_MAPPED_BYTES) {
+    if (mapped == 0 || mapped > b->released_bytes + SCAN_MAPPED_BYTES) {
         (void)madvise(b->map.base, b->map.bytes, MADV_DONTNEED);
-        b->mapped_bytes = process_memory().mapped_bytes;
-    } else if (mapped < b->mapped_bytes) {
-        b->mapped_bytes = mapped;
+        b->released_bytes = b->mapped_bytes = process_memory().mapped_bytes;
+    } else if (mapped < b->released_bytes) {
+        b->released_bytes = mapped;
     }
+    return mapped > before ? mapped - before : 0;
 }
 
+/* Looks more often while the map grows quickly. Concurrent scans may disturb each other's counts,
+ * which changes only the times of the looks. */
 void backend_note_scan(struct backend_txn *txn, size_t n)
 {
     struct backend *b = txn->backend;
+    size_t scanned = atomic_fetch_add(&b->n_scanned, n);
+    unsigned slowness = b->scan_slowness;
+    size_t values = (size_t)SCAN_LOOK_VALUES_MIN << slowness;
     struct rusage usage;
+    uint64_t grown = 0;
 
-    if (atomic_fetch_add(&b->n_scanned, n) % SCAN_LOOK_VALUES + n < SCAN_LOOK_VALUES ||
-        b->map.base == NULL || getrusage(RUSAGE_SELF, &usage) != 0) {
+    if (scanned % values + n < values || b->map.base == NULL ||
+        getrusage(RUSAGE_SELF, &usage) != 0) {
         return;
     }
     if (usage.ru_minflt != atomic_exchange(&b->minor_faults, usage.ru_minflt)) {
-        scan_limit_map(b);
+        grown = scan_limit_map(b);
     }
-    if (usage.ru_majflt - atomic_exchange(&b->major_faults, usage.ru_majflt) > SCAN_MAJOR_FAULTS &&
+    b->scan_slowness = grown > SCAN_MAPPED_BYTES       ? 0
+                       : grown > SCAN_MAPPED_BYTES / 4 ? slowness
+                                                       : slowness + (values < SCAN_LOOK_VALUES_MAX);
+    if (scanned % SCAN_LOOK_VALUES_MAX + n >= SCAN_LOOK_VALUES_MAX &&
+        usage.ru_majflt - atomic_exchange(&b->major_faults, usage.ru_majflt) > SCAN_MAJOR_FAULTS &&
         !atomic_exchange(&b->reads_ahead, true)) {
         (void)madvise(b->map.base, b->map.bytes, MADV_NORMAL);
     }

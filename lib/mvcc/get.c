@@ -148,6 +148,7 @@ int view_get_rev(const struct mvcc_view *v, struct rev rev, struct record *ret_r
             return 0;
         }
     }
+    backend_note_scan(v->snap->txn, 1); /* watches that catch up read many of these */
     return txn_get_rev(v->snap->txn, rev, true, ret_record);
 }
 
