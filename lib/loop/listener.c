@@ -116,6 +116,11 @@ bool loop_has_connection_burst(struct loop *l)
     return l->burst_until_ms > loop_now_ms(l) + LISTEN_BURST_MS;
 }
 
+void loop_slow_handshakes(struct loop *l, bool is_on)
+{
+    l->slows_handshakes = is_on;
+}
+
 static void listener_count_burst(struct loop *l)
 {
     uint64_t now_ms = loop_now_ms(l);

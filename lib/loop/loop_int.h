@@ -75,8 +75,9 @@ struct loop {
     unsigned n_free_chunks;
     unsigned n_streams;
     unsigned n_work;              /* submitted and not yet done */
-    uint64_t handshakes_until_ns; /* when accepted handshakes will have had half of the time */
+    uint64_t handshakes_until_ns; /* when accepted handshakes will have had their share of time */
     uint64_t burst_until_ms;      /* a leaky bucket of accepted TLS connections */
+    bool slows_handshakes;
     struct stream_totals totals;
     struct metrics_family requests;
     struct metrics_family request_times;

@@ -86,6 +86,9 @@ void listener_prefer(struct listener *l);
 /* True while many TLS clients are connecting, and for up to three seconds after. */
 bool loop_has_connection_burst(struct loop *l);
 
+/* While this is on, accepted TLS handshakes get an eighth of the loop's time instead of half. */
+void loop_slow_handshakes(struct loop *l, bool is_on);
+
 /* No `accept` afterwards; frees. NULL is allowed. */
 void listener_close(struct listener *l);
 

@@ -437,7 +437,7 @@ static void tls_charge_handshake(struct loop *l, uint64_t used_ns)
     uint64_t now_ns = clock_ns(loop_clock(l));
     uint64_t begun_ns = now_ns - used_ns;
     uint64_t from_ns = l->handshakes_until_ns > begun_ns ? l->handshakes_until_ns : begun_ns;
-    uint64_t until_ns = from_ns + 2 * used_ns;
+    uint64_t until_ns = from_ns + (l->slows_handshakes ? 8 : 2) * used_ns;
 
     l->handshakes_until_ns =
         until_ns < now_ns + TLS_DEBT_MAX_NS ? until_ns : now_ns + TLS_DEBT_MAX_NS;

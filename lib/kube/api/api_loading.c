@@ -5,6 +5,7 @@
 #include "base/view.h"
 #include "kube/access/auth/authorizer.h"
 #include "kube/api/users/wait.h"
+#include "loop/stream.h"
 
 enum {
     WAIT_MS = 30 * 1000,
@@ -174,11 +175,14 @@ void api_loading_init(struct kube_api *api, bool is_early, void (*go)(struct api
     list_init(&l->held);
     list_init(&l->more.node);
     loop_timer_init(api->loop, &l->timer, loading_check);
+    /* Otherwise thousands of nodes that reconnect double the time until the server is ready. */
+    loop_slow_handshakes(api->loop, is_early);
 }
 
 void kube_api_serve_all(struct kube_api *api)
 {
     api->loading.is_early = false;
+    loop_slow_handshakes(api->loop, false);
     loop_timer_start(&api->loading.timer, 0);
 }
 

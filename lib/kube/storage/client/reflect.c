@@ -13,6 +13,7 @@ enum {
     PAGE_OBJECTS = 500,
     OBJECT_BYTES_MAX = 16 << 20,
     PAUSE_LEAST_MS = 20,
+    PAUSE_BUSY_MS = 1000, /* the least that an API server asks for with status 429 */
     PAUSE_MOST_MS = 5000,
     HURRIED_S = 5, /* a watch that is to tell how far the server is; upstream's tells 2 s before */
     STUCK_MS = 10000, /* of hurrying in vain, until a new list */
@@ -366,6 +367,9 @@ static void reflect_free(struct kube_reflect *r)
 static void reflect_pause(struct kube_reflect *r)
 {
     r->pause_ms = backoff_next(r->pause_ms, PAUSE_LEAST_MS, PAUSE_MOST_MS);
+    if (r->request.code == 429 && r->pause_ms < PAUSE_BUSY_MS) {
+        r->pause_ms = PAUSE_BUSY_MS;
+    }
     r->state = REFLECT_PAUSED;
     loop_timer_start(&r->pause, r->pause_ms);
 }
