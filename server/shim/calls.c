@@ -22,6 +22,7 @@ static struct list connections = {&connections, &connections};
 static struct watch listening;
 static struct timer accept_again;
 static void (*handler)(struct call *call);
+static void (*on_abandoned)(struct call *call);
 
 static void call_free(struct call *call)
 {
@@ -103,6 +104,8 @@ static void closed(struct link *l)
         call->link = NULL;
         if (call->only_waits) {
             call_free(call);
+        } else {
+            on_abandoned(call);
         }
     }
     list_remove(&c->node);
@@ -145,8 +148,11 @@ static void listener_ready(struct watch *w)
     accept_all(&accept_again);
 }
 
-void calls_serve(int listener, void (*handle)(struct call *call))
+void calls_serve(int listener,
+                 void (*handle)(struct call *call),
+                 void (*abandoned)(struct call *call))
 {
+    on_abandoned = abandoned;
     handler = handle;
     watch_open(&listening, listener, listener_ready);
 }

@@ -32,8 +32,11 @@ struct call {
 };
 
 /* Accepts connections of this process' own user on `listener`. `handle` has to end each call with
- * one of the functions below, at once or later. */
-void calls_serve(int listener, void (*handle)(struct call *call));
+ * one of the functions below, at once or later. `abandoned` gets a call that is being carried out
+ * when its connection ends. */
+void calls_serve(int listener,
+                 void (*handle)(struct call *call),
+                 void (*abandoned)(struct call *call));
 
 /* Each frees the call. `message` may be NULL. */
 void call_reply(struct call *call, const struct buf *message);

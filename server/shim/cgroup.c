@@ -17,6 +17,8 @@
 
 enum { NUMBERS_BYTES = 32 };
 
+static struct list slices = {&slices, &slices};
+
 static bool is_unified(void)
 {
     return access(CGROUPS "/cgroup.controllers", F_OK) == 0;
@@ -74,29 +76,58 @@ const char *cgroup_read(const struct cgroup *g,
     return folder != NULL ? files_read(folder, name, to) : files_read_fd(-1, to);
 }
 
-/* Version 1 signals before the kill, and also when a parent runs out of memory or the cgroup is
- * removed. So the count decides there too, and is read again when a process has ended. */
-void cgroup_check_kills(struct cgroup *g)
+static uint64_t slice_kills(const struct cgroup *g)
 {
-    uint64_t n_kills;
     BUF(text);
 
-    if (!watch_is_open(&g->oom)) {
-        return;
-    }
-    n_kills =
-        files_number(g->is_unified ? files_read_fd(g->oom.fd, &text)
-                                   : cgroup_read(g, CGROUP_MEMORY, "memory.oom_control", &text),
-                     "oom_kill");
+    return files_number(files_read(g->slice, "memory.events", &text), "oom_kill");
+}
+
+/* Version 1 signals before the kill, and also when a parent runs out of memory or the cgroup is
+ * removed. So the count decides there too, and is read again when a process has ended. False if the
+ * cgroup is gone. */
+static bool read_kills(struct cgroup *g)
+{
+    BUF(text);
+    const char *lines = g->is_unified ? files_read_fd(g->oom.fd, &text)
+                                      : cgroup_read(g, CGROUP_MEMORY, "memory.oom_control", &text);
+    uint64_t n_kills = files_number(lines, "oom_kill");
+
     if (n_kills > g->n_kills) {
         g->n_kills = n_kills;
         g->killed(g);
+    }
+    return lines[0] != '\0';
+}
+
+/* After a kill in one container, keeps the others from taking it for theirs. */
+static void account_for_kills(void)
+{
+    LIST_FOREACH(it, &slices)
+    {
+        struct cgroup *g = list_entry(it, struct cgroup, in_slices);
+        uint64_t n = slice_kills(g);
+
+        g->n_slice_kills = read_kills(g) ? n : g->n_slice_kills;
+    }
+}
+
+/* systemd removes a cgroup as soon as it is empty. Then only its pod still has the count. */
+void cgroup_check_kills(struct cgroup *g, bool was_killed)
+{
+    if (watch_is_open(&g->oom) && !read_kills(g) && was_killed && g->n_kills == 0 &&
+        g->slice != NULL && slice_kills(g) > g->n_slice_kills) {
+        g->n_kills = 1;
+        g->killed(g);
+    }
+    if (g->n_kills > 0) {
+        account_for_kills();
     }
 }
 
 static void check_again(struct timer *t)
 {
-    cgroup_check_kills(container_of(t, struct cgroup, after_signal));
+    cgroup_check_kills(container_of(t, struct cgroup, after_signal), false);
 }
 
 static void oom_ready(struct watch *w)
@@ -108,7 +139,7 @@ static void oom_ready(struct watch *w)
     if (!g->is_unified && eventfd_read(w->fd, &n) == 0) {
         timer_start(&g->after_signal, KILL_MS, check_again);
     }
-    cgroup_check_kills(g);
+    cgroup_check_kills(g, false);
 }
 
 /* A descriptor that becomes ready when memory runs out; -1 if there is none. */
@@ -135,6 +166,22 @@ static int open_oom(const struct cgroup *g)
     return fd;
 }
 
+/* As in .../kubepods-burstable-podUID.slice/cri-containerd-ID.scope. */
+static void find_slice(struct cgroup *g)
+{
+    char *parent = kvs_strdup(g->folders[CGROUP_MEMORY]);
+
+    *strrchr(parent, '/') = '\0';
+    if (view_ends_with(view_str(parent), ".slice") &&
+        strstr(strrchr(parent, '/'), "-pod") != NULL) {
+        g->slice = parent;
+        g->n_slice_kills = slice_kills(g);
+        list_push_back(&slices, &g->in_slices);
+    } else {
+        kvs_free(parent);
+    }
+}
+
 void cgroup_open(struct cgroup *g, pid_t pid, void (*killed)(struct cgroup *g))
 {
     static const char *const names[CGROUP_CONTROLLERS] = {"memory", "cpu", "cpuacct", "pids",
@@ -152,6 +199,9 @@ void cgroup_open(struct cgroup *g, pid_t pid, void (*killed)(struct cgroup *g))
     }
     if (g->folders[CGROUP_MEMORY] != NULL && (fd = open_oom(g)) >= 0) {
         watch_open(&g->oom, fd, oom_ready);
+        if (g->is_unified) {
+            find_slice(g);
+        }
     } else {
         warnx("OOM kills of process %d are not reported: it has no memory cgroup", (int)pid);
     }
@@ -161,6 +211,10 @@ void cgroup_close(struct cgroup *g)
 {
     watch_close(&g->oom);
     timer_stop(&g->after_signal);
+    if (g->slice != NULL) {
+        list_remove(&g->in_slices);
+        kvs_free(g->slice);
+    }
     for (size_t i = 0; i < CGROUP_CONTROLLERS; i++) {
         kvs_free(g->folders[i]);
     }

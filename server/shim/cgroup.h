@@ -23,6 +23,9 @@ struct cgroup {
     struct watch oom;
     struct timer after_signal;
     uint64_t n_kills;
+    char *slice;            /* the folder of its pod, if systemd manages that; else NULL */
+    uint64_t n_slice_kills; /* how many of the kills there are known not to be new ones here */
+    struct list in_slices;  /* all that have a slice */
     void (*killed)(struct cgroup *g);
 };
 
@@ -31,8 +34,8 @@ struct cgroup {
 void cgroup_open(struct cgroup *g, pid_t pid, void (*killed)(struct cgroup *g));
 void cgroup_close(struct cgroup *g);
 
-/* Calls `killed` now if that is due. */
-void cgroup_check_kills(struct cgroup *g);
+/* Calls `killed` now if that is due. `was_killed`: SIGKILL has ended the container. */
+void cgroup_check_kills(struct cgroup *g, bool was_killed);
 
 /* The content of a file, in `to`; "" if there is none. */
 const char *cgroup_read(const struct cgroup *g,

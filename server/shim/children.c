@@ -60,7 +60,9 @@ static void signals_ready(struct watch *w)
     pid_t pid;
 
     while (read(w->fd, &info, sizeof info) == (ssize_t)sizeof info) {
-        *is_terminated = *is_terminated || info.ssi_signo != SIGCHLD;
+        if (is_terminated != NULL && (info.ssi_signo == SIGTERM || info.ssi_signo == SIGINT)) {
+            *is_terminated = true;
+        }
     }
     while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
         take_exit(pid, WIFSIGNALED(status) ? SIGNAL_BASE + WTERMSIG(status) : WEXITSTATUS(status));
@@ -78,6 +80,7 @@ void children_open(void (*inherited)(pid_t pid, unsigned status), bool *is_done)
     (void)sigaddset(&taken, SIGCHLD);
     (void)sigaddset(&taken, SIGTERM);
     (void)sigaddset(&taken, SIGINT);
+    (void)sigaddset(&taken, SIGUSR1); /* it asks containerd's programs for their stacks */
     (void)signal(SIGPIPE, SIG_IGN);
     if (sigprocmask(SIG_BLOCK, &taken, NULL) != 0 || prctl(PR_SET_CHILD_SUBREAPER, 1) != 0 ||
         (fd = signalfd(-1, &taken, SFD_CLOEXEC | SFD_NONBLOCK)) < 0) {
@@ -110,11 +113,19 @@ static void become_child(const struct child *c, pid_t parent)
     }
 }
 
+void child_limit(struct child *c, uint64_t deadline_ms)
+{
+    uint64_t now_ms = poller_now_ms();
+
+    if (child_runs(c) && c->pid > 0 && deadline_ms != 0) {
+        timer_start(&c->deadline, deadline_ms > now_ms ? deadline_ms - now_ms : 0, child_is_late);
+    }
+}
+
 bool child_fork(struct child *c,
                 uint64_t deadline_ms,
                 void (*ended)(struct child *c, unsigned status, const char *output))
 {
-    uint64_t now_ms = poller_now_ms();
     pid_t parent = getpid();
 
     kvs_assert(!child_runs(c));
@@ -129,9 +140,8 @@ bool child_fork(struct child *c,
     if (c->pid < 0) {
         warn("cannot start a process");
         timer_start(&c->deadline, 0, fork_has_failed);
-    } else if (deadline_ms != 0) {
-        timer_start(&c->deadline, deadline_ms > now_ms ? deadline_ms - now_ms : 0, child_is_late);
     }
+    child_limit(c, deadline_ms);
     return false;
 }
 

@@ -19,7 +19,8 @@ struct child {
 };
 
 /* Makes this process the reaper of its descendants. `inherited` gets the exits of those that it has
- * not forked, and may be NULL. SIGTERM and SIGINT set `*is_done`. */
+ * not forked, and may be NULL. SIGTERM and SIGINT set `*is_done`, or are ignored if that is NULL.
+ */
 void children_open(void (*inherited)(pid_t pid, unsigned status), bool *is_done);
 
 /* Returns true in the child, which is killed at `deadline_ms` (0: never) or when the shim ends. Its
@@ -27,6 +28,9 @@ void children_open(void (*inherited)(pid_t pid, unsigned status), bool *is_done)
 KVS_MUST_USE bool child_fork(struct child *c,
                              uint64_t deadline_ms,
                              void (*ended)(struct child *c, unsigned status, const char *output));
+
+/* Replaces the deadline of a child, if it runs. */
+void child_limit(struct child *c, uint64_t deadline_ms);
 
 static inline bool child_runs(const struct child *c)
 {

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
@@ -34,12 +35,20 @@ static size_t write_some(const struct copy *c, const void *data, size_t len)
     return n >= 0 ? (size_t)n : errno == EAGAIN ? 0 : len;
 }
 
+/* Even a write that fails makes a terminal report its state again, so it must not just be tried. */
+static bool has_room(const struct copy *c)
+{
+    struct pollfd to = {.fd = c->to.fd, .events = POLLOUT};
+
+    return !watch_is_open(&c->to) || poll(&to, 1, 0) < 0 || (to.revents & (POLLOUT | POLLERR)) != 0;
+}
+
 static bool flush(struct copy *c)
 {
     size_t n = 1;
 
     while (c->unwritten.len > 0 && n > 0) {
-        n = write_some(c, c->unwritten.data, c->unwritten.len);
+        n = has_room(c) ? write_some(c, c->unwritten.data, c->unwritten.len) : 0;
         buf_consume(&c->unwritten, n);
     }
     if (n > 0) {
@@ -57,7 +66,7 @@ static void pump_due(struct timer *t)
 /* A terminal answers EIO while no process has it open, but one may open it again. */
 static void pump(struct copy *c)
 {
-    static uint8_t piece[PIECE_BYTES];
+    uint8_t piece[PIECE_BYTES];
 
     for (int i = 0; i < PIECES_AT_ONCE; i++) {
         ssize_t n;

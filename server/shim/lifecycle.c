@@ -15,7 +15,7 @@
 
 #define PROCESS_OF(ended) container_of(ended, struct process, child)
 
-enum { DRAIN_MS = 10 * 1000, SETTLE_MS = 10, SIGNAL_BASE = 128 };
+enum { DRAIN_MS = 10 * 1000, UNDO_MS = 30 * 1000, SETTLE_MS = 10, SIGNAL_BASE = 128 };
 
 static void reply_pid(struct process *p)
 {
@@ -98,11 +98,13 @@ static void finish_removal(struct timer *t)
     }
     if (p->failure != NULL) {
         process_fail(p, CALL_UNKNOWN, "OCI runtime create failed", p->failure);
+        process_remove(p);
+        shim_close_if_unused(); /* containerd may have given up, and it does not ask again */
     } else {
         process_give_up(p);
         reply_deleted(p);
+        process_remove(p);
     }
-    process_remove(p);
 }
 
 static void unmounted(struct child *child, unsigned status, const char *output)
@@ -148,7 +150,7 @@ static void drained(struct streams *s)
         process_give_up(p);
         reply_deleted(p);
         process_remove(p);
-    } else if (child_fork(&p->child, 0, runc_has_deleted)) {
+    } else if (child_fork(&p->child, p->call->deadline_ms, runc_has_deleted)) {
         child_keep(NULL, 0);
         process_exec_runc(p, RUNC_ARGUMENTS("delete", p->failure != NULL ? "--force" : "", p->id));
     }
@@ -171,6 +173,7 @@ void lifecycle_delete(struct process *p, struct call *call)
 static void undo_creation(struct process *p, const char *why, bool is_left)
 {
     p->failure = kvs_strdup(why);
+    p->call->deadline_ms = poller_now_ms() + UNDO_MS; /* its own may be the cause */
     p->container->has_others = false;
     p->pid = 0; /* its exit is not published */
     process_end_start(p);

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 #include "base/alloc.h"
@@ -125,7 +126,7 @@ static KVS_NORETURN void serve(const struct arguments *a, const char *socket, in
     children_open(processes_see_exit, &shim.is_done);
     publisher_open(events != NULL ? events + (strncmp(events, "unix://", 7) == 0 ? 7 : 0) : "",
                    a->namespace);
-    calls_serve(listener, service_handle);
+    calls_serve(listener, service_handle, processes_see_abandoned);
     poller_run(&shim.is_done);
     if (!shim.is_closing) {
         (void)unlink(socket);
@@ -142,6 +143,21 @@ static bool raise_oom_score(void)
 
     (void)snprintf(number, sizeof number, "%ld", score < SCORE_MAX ? score + 1 : score);
     return files_write("/proc/self", "oom_score_adj", view_str(number));
+}
+
+/* With containerd's setting sched_core, a pod never shares a core with other processes. */
+static void separate_cores(void)
+{
+    enum {
+        SCHED_CORE = 62,
+        CREATE = 1,
+        THREAD_GROUP = 1
+    }; /* headers before Linux 5.16 lack them */
+    const char *wish = getenv("SCHED_CORE");
+
+    if (wish != NULL && wish[0] != '\0' && prctl(SCHED_CORE, CREATE, 0, THREAD_GROUP, 0) != 0) {
+        err(1, "cannot enable core scheduling");
+    }
 }
 
 static void join_cgroup(void)
@@ -176,6 +192,7 @@ static void start_shim(const struct arguments *a, const char *socket)
     pid_t pid;
 
     join_cgroup();
+    separate_cores();
     if (!raise_oom_score()) {
         err(1, "cannot set the OOM score");
     }
@@ -312,7 +329,7 @@ int main(int argc, char **argv)
         return 0;
     }
     poller_open();
-    children_open(NULL, &awaited.is_done);
+    children_open(NULL, NULL);
     if (strcmp(a.action, "delete") == 0 && names_task) {
         delete (&a);
     } else if (strcmp(a.action, "info") == 0) {

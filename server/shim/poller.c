@@ -5,11 +5,12 @@
 #include <limits.h>
 #include <malloc.h>
 #include <sys/epoll.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 
-enum { IDLE_MS = 2000 };
+enum { IDLE_MS = 2000, STACK_BYTES = 64 * 1024, FRAME_BYTES = 1024 };
 
 static int epoll = -1;
 static struct list timers = {&timers, &timers}; /* the earliest first */
@@ -88,6 +89,17 @@ static int run_timer(void)
     return 0;
 }
 
+/* A shim is idle for most of its life, and there is one for each pod. The pages of the stack below
+ * this call hold only the buffers of calls that have returned. */
+static __attribute__((noinline)) void give_back_memory(void)
+{
+    char *end = (char *)__builtin_frame_address(0) - FRAME_BYTES;
+
+    (void)malloc_trim(0);
+    end -= (uintptr_t)end % (uintptr_t)sysconf(_SC_PAGESIZE);
+    (void)madvise(end - STACK_BYTES, STACK_BYTES, MADV_DONTNEED);
+}
+
 /* Only one event is taken at a time, so a callback may free any watch. */
 void poller_run(const bool *is_done)
 {
@@ -105,7 +117,7 @@ void poller_run(const bool *is_done)
             w->ready(w);
         } else if (trims) {
             has_worked = false;
-            (void)malloc_trim(0);
+            give_back_memory();
         }
     }
 }

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #include "base/alloc.h"
 #include "base/assert.h"
@@ -12,7 +13,7 @@
 #include "publisher.h"
 #include "task.h"
 
-enum { EARLY_EXITS_MAX = 4096, UNKNOWN_STATUS = 255, STALL_MS = 2000 };
+enum { EARLY_EXITS_MAX = 4096, UNKNOWN_STATUS = 255, STALL_MS = 2000, ABANDONED_MS = 5000 };
 
 struct early_exit {
     pid_t pid;
@@ -29,6 +30,15 @@ static unsigned n_execs;
 #define PROCESS_AT(it) list_entry(it, struct process, node)
 
 /* --- the tables ------------------------------------------------------------------------------- */
+
+void shim_close_if_unused(void)
+{
+    if (shim.has_had_shutdown && list_empty(&shim.containers) && !shim.is_closing) {
+        shim.is_closing = true;
+        (void)unlink(shim.socket);
+        publisher_finish(&shim.is_done);
+    }
+}
 
 struct container *container_new(struct kvs_view bundle, const struct runc *runc)
 {
@@ -147,14 +157,32 @@ static void begin_next_call(struct timer *t)
 
     if (p->call == NULL && !list_empty(&p->queue)) {
         p->call = list_entry(list_pop_front(&p->queue), struct call, node);
+        p->call->only_waits = false;
         p->call->method->handle(p, p->call);
     }
 }
 
 void process_queue(struct process *p, struct call *call)
 {
+    call->only_waits = true;
     list_push_back(&p->queue, &call->node);
     begin_next_call(&p->next_call);
+}
+
+/* A containerd that starts waits for each container's Pids, without a limit. So a command that
+ * hangs must not outlive the containerd that has asked for it. */
+void processes_see_abandoned(struct call *call)
+{
+    call->deadline_ms = poller_now_ms() + ABANDONED_MS;
+    LIST_FOREACH(at, &shim.containers)
+    {
+        LIST_FOREACH(it, &list_entry(at, struct container, node)->processes)
+        {
+            if (PROCESS_AT(it)->call == call) {
+                child_limit(&PROCESS_AT(it)->child, call->deadline_ms);
+            }
+        }
+    }
 }
 
 static struct call *end_call(struct process *p)
@@ -212,6 +240,8 @@ static void await_delivery(struct timer *t)
     uint64_t left = streams_undelivered(&p->streams);
     uint64_t now_ms = poller_now_ms();
 
+    /* The CRI takes an exit from Wait, but its reason from the event. */
+    left += p->container->cgroup.n_kills > 0 ? publisher_backlog() : 0;
     if (left < p->undelivered) {
         p->undelivered = left;
         p->progress_at_ms = now_ms;
@@ -287,7 +317,7 @@ static void record_exit(struct process *p, unsigned status)
     p->has_exited = true;
     p->exit_status = status;
     (void)clock_gettime(CLOCK_REALTIME, &p->exited_at);
-    cgroup_check_kills(&p->container->cgroup);
+    cgroup_check_kills(&p->container->cgroup, p == p->container->init && status == KILLED_STATUS);
 }
 
 void process_give_up(struct process *p)

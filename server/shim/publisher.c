@@ -160,6 +160,11 @@ void publish(const char *topic, const char *type, const struct buf *event)
     advance(&publisher.timer);
 }
 
+unsigned publisher_backlog(void)
+{
+    return publisher.n_events;
+}
+
 static void give_up(struct timer *t)
 {
     (void)t;

@@ -11,6 +11,9 @@ void publisher_open(const char *address, const char *namespace);
 /* `type` is the name of a message in containerd.events, and `topic` follows "/tasks/". */
 void publish(const char *topic, const char *type, const struct buf *event);
 
+/* How many events containerd has not taken yet. */
+unsigned publisher_backlog(void);
+
 /* Sets `*is_done` once no event is left, or after five seconds. */
 void publisher_finish(bool *is_done);
 

@@ -129,11 +129,8 @@ static void shut_down(struct process *p, struct call *call)
 {
     (void)p;
     call_reply(call, NULL);
-    if (list_empty(&shim.containers) && !shim.is_closing) {
-        shim.is_closing = true;
-        (void)unlink(shim.socket);
-        publisher_finish(&shim.is_done);
-    }
+    shim.has_had_shutdown = true;
+    shim_close_if_unused();
 }
 
 static const struct method methods[] = {

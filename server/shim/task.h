@@ -73,12 +73,16 @@ struct shim {
     const char *socket;
     struct list containers;
     bool is_done;
+    bool has_had_shutdown;
     bool is_closing;
 };
 
 extern struct shim shim;
 
 /* --- processes.c ------------------------------------------------------------------------------ */
+
+/* Ends the shim soon, if it has had a Shutdown and has no container. */
+void shim_close_if_unused(void);
 
 /* Takes over `runc`. */
 struct container *container_new(struct kvs_view bundle, const struct runc *runc);
@@ -96,6 +100,8 @@ void process_queue(struct process *p, struct call *call);
 /* Ends `p->call` with its reply. The next call begins later. */
 void process_reply(struct process *p, const struct buf *message);
 void process_fail(struct process *p, enum call_code code, const char *what, const char *why);
+/* Gives the command of a call whose connection has ended five more seconds. */
+void processes_see_abandoned(struct call *call);
 /* Frees a process that has no call, with its container if it is the first. */
 void process_remove(struct process *p);
 

@@ -16,7 +16,7 @@ endif()
 # The same on cgroup v2, in a virtual machine. Sanitizers would be too slow in an emulated one, so it runs the release build.
 set(KVS_RELEASE_BUILD "" CACHE PATH "the build of the preset release, for the tests that run in a virtual machine")
 if(KVS_RELEASE_BUILD)
-  foreach(suite systemd user limits resize)
+  foreach(suite systemd user limits resize shim)
     kvs_suite(cgroup2.${suite} COMMAND vm --bin ${KVS_RELEASE_BUILD}/bin --suite=${suite} OPTIONAL TIMEOUT 3600 LOAD 5 COST 600)
   endforeach()
 endif()
