@@ -386,8 +386,13 @@ static int node_deleted(void *ctx, const struct kube_reflect_object *o)
 
 static void node_loaded(void *ctx, uint64_t revision)
 {
+    struct proxy_feed *f = ctx;
+
     (void)revision;
-    ((struct proxy_feed *)ctx)->loaded = true;
+    f->loaded = true;
+    if (f->driver->policies != NULL) {
+        proxy_policies_see_nodes_loaded(f->driver->policies);
+    }
 }
 
 static const struct kube_reflect_ops node_ops = {.reset = node_reset,

@@ -49,8 +49,9 @@ struct proxy_policies {
     struct kvs_error rejection; /* of the last script that the kernel rejected */
     uint32_t pause_ms;          /* after the next failure */
     bool working;
-    bool is_clean; /* no rules of an earlier process remain */
-    bool has_told; /* enforcement has been logged */
+    bool knows_node; /* without its ranges, the rules would not cover pods that are starting */
+    bool is_clean;   /* no rules of an earlier process remain */
+    bool has_told;   /* enforcement has been logged */
 };
 
 /* --- the worker ------------------------------------------------------------------------------- */
@@ -231,7 +232,7 @@ static void policies_work(struct loop_hook *hook)
     }
     feed_open(p, POLICY_NAMESPACES);
     feed_open(p, POLICY_PODS);
-    if (feeds[POLICY_NAMESPACES].loaded && feeds[POLICY_PODS].loaded &&
+    if (p->knows_node && feeds[POLICY_NAMESPACES].loaded && feeds[POLICY_PODS].loaded &&
         (p->world.is_dirty || !p->world.has_begun)) {
         policies_write(p);
     }
@@ -331,6 +332,12 @@ static void feed_open(struct proxy_policies *p, enum policy_kind kind)
 void proxy_policies_set_node(struct proxy_policies *p, yyjson_val *node)
 {
     policy_world_set_node(&p->world, node);
+    loop_hook_mark(&p->hook);
+}
+
+void proxy_policies_see_nodes_loaded(struct proxy_policies *p)
+{
+    p->knows_node = true;
     loop_hook_mark(&p->hook);
 }
 

@@ -33,6 +33,8 @@ struct proxy_policies *proxy_policies_open(const struct proxy_policies_options *
 
 /* Call when this node is added or changed. */
 void proxy_policies_set_node(struct proxy_policies *p, yyjson_val *node);
+/* Call once it is known whether this node exists. No rules are written before. */
+void proxy_policies_see_nodes_loaded(struct proxy_policies *p);
 
 /* Call after the worker has ended, or before the loop runs. NULL is allowed. */
 void proxy_policies_close(struct proxy_policies *p);
