@@ -17,7 +17,10 @@ struct store {
     const char *folder;
     yyjson_mut_val *index;
     yyjson_mut_val *record;
-    const char *local; /* a flag: without --local, ctr 2 shortens the names that it prints */
+    /* Without --local, ctr 2 shortens the names that it prints, and an export can exit with status
+     * 0 before the end of its archive is written. For an older ctr this is a flag without effect.
+     */
+    const char *local;
 };
 
 static const char *folder_of(const struct cluster *c)
@@ -236,7 +239,7 @@ static bool keep(struct store *s, const char *found, const char *name)
         (images = runtime_list()) == NULL) {
         return false;
     }
-    if (!run_checked(ARGS(CTR_IMAGES, "export", IMAGES_CTR_PLATFORM, next, name)) ||
+    if (!run_checked(ARGS(CTR_IMAGES, "export", s->local, IMAGES_CTR_PLATFORM, next, name)) ||
         (rename(next, archive_of(s, name)) != 0 && !fail("%s: %s", next, strerror(errno)))) {
         (void)unlink(next);
         return false;
@@ -333,8 +336,8 @@ static bool store_open(struct store *s, const struct cluster *c)
     }
     s->index = read_map(textf("%s/index.json", s->folder));
     s->record = read_map(RECORD);
-    (void)run_quietly(ARGS(CTR_IMAGES, "import", "--help"), &help);
-    s->local = strstr(help, "--local") != NULL ? "--local" : "--no-unpack=false";
+    (void)run_quietly(ARGS(CTR_IMAGES, "export", "--help"), &help);
+    s->local = strstr(help, "--local") != NULL ? "--local" : "--all-platforms=false";
     return true;
 }
 
