@@ -182,6 +182,14 @@ static void find_slice(struct cgroup *g)
     }
 }
 
+/* A runtime that cannot make cgroups leaves the container among unrelated processes. */
+static bool is_shared_with_shim(const char *lines)
+{
+    BUF(own);
+
+    return strcmp(lines, files_read("/proc/self", "cgroup", &own)) == 0;
+}
+
 void cgroup_open(struct cgroup *g, pid_t pid, void (*killed)(struct cgroup *g))
 {
     static const char *const names[CGROUP_CONTROLLERS] = {"memory", "cpu", "cpuacct", "pids",
@@ -197,7 +205,8 @@ void cgroup_open(struct cgroup *g, pid_t pid, void (*killed)(struct cgroup *g))
     for (size_t i = 0; i < (g->is_unified ? 1 : CGROUP_CONTROLLERS); i++) {
         g->folders[i] = find_folder(lines, g->is_unified ? "" : names[i]);
     }
-    if (g->folders[CGROUP_MEMORY] != NULL && (fd = open_oom(g)) >= 0) {
+    if (g->folders[CGROUP_MEMORY] != NULL && !is_shared_with_shim(lines) &&
+        (fd = open_oom(g)) >= 0) {
         watch_open(&g->oom, fd, oom_ready);
         if (g->is_unified) {
             find_slice(g);

@@ -50,7 +50,7 @@ static void reply_deleted(struct process *p)
     BUF(event);
 
     wire_put_number(&reply, 1, (uint64_t)p->pid);
-    wire_put_number(&reply, 2, p->exit_status);
+    wire_put_number(&reply, 2, p->pid > 0 ? p->exit_status : 0);
     wire_put_time(&reply, 3, p->exited_at);
     if (p == p->container->init) {
         wire_put_text(&event, 1, p->id);
@@ -91,6 +91,8 @@ static void finish_removal(struct timer *t)
 {
     struct container *c = container_of(t, struct container, removal);
     struct process *p = c->init;
+    /* containerd may have given up and sent its Shutdown, which it does not repeat. */
+    bool may_be_forgotten = p->failure != NULL || p->call->link == NULL;
 
     if (!remove_execs(c) || child_runs(&c->sweeper)) {
         timer_start(t, SETTLE_MS, finish_removal);
@@ -98,12 +100,13 @@ static void finish_removal(struct timer *t)
     }
     if (p->failure != NULL) {
         process_fail(p, CALL_UNKNOWN, "OCI runtime create failed", p->failure);
-        process_remove(p);
-        shim_close_if_unused(); /* containerd may have given up, and it does not ask again */
     } else {
         process_give_up(p);
         reply_deleted(p);
-        process_remove(p);
+    }
+    process_remove(p);
+    if (may_be_forgotten) {
+        shim_close_if_unused();
     }
 }
 
@@ -233,6 +236,9 @@ static void runc_has_created(struct child *child, unsigned status, const char *o
     BUF(text);
     const char *why = take_over(p, status, output, &text);
 
+    if (why == NULL && p->call->link == NULL) {
+        why = "containerd has closed the connection";
+    }
     if (why != NULL) {
         undo_creation(p, why, status == 0 || status > SIGNAL_BASE);
         return;

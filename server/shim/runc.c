@@ -120,7 +120,7 @@ void runc_exec(const struct runc *r,
                                  "json", r->uses_systemd ? "--systemd-cgroup" : ""));
     add_arguments(all, &n, arguments);
     (void)execvp(all[0], (char *const *)(uintptr_t)all);
-    child_fail("cannot run %s", all[0]);
+    child_fail("cannot run \"%s\"", all[0]);
 }
 
 const char *runc_error(

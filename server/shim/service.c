@@ -14,13 +14,15 @@ enum { PROCESSES_MAX = 4096 };
 static void tell_state(struct process *p, struct call *call)
 {
     bool is_frozen = p->container->init->state == PROCESS_PAUSED;
-    bool has_stopped = p->state == PROCESS_STOPPED;
+    /* An exec that could not be started remains created, as it does in containerd's shim. */
+    enum process_state state = p->pid == 0 ? PROCESS_CREATED : p->state;
+    bool has_stopped = state == PROCESS_STOPPED;
     BUF(reply);
 
     wire_put_text(&reply, 1, p->id);
     wire_put_text(&reply, 2, p->container->bundle);
     wire_put_number(&reply, 3, (uint64_t)p->pid);
-    wire_put_number(&reply, 4, is_frozen && !has_stopped ? PROCESS_PAUSED : p->state);
+    wire_put_number(&reply, 4, is_frozen && !has_stopped ? PROCESS_PAUSED : state);
     for (unsigned i = 0; i < STREAM_COUNT; i++) {
         wire_put_text(&reply, 5 + i, p->streams.paths[i]);
     }

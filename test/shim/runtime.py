@@ -53,7 +53,8 @@ def busybox_layer() -> bytes:
         layer.add_folder(folder)
     layer.add_folder("tmp", 0o1777)
     layer.add_busybox(applet for applet in applets if applet != "busybox")
-    layer.add("etc/passwd", b"root:x:0:0::/root:/bin/sh\nwww-data:x:33:33::/var/www:/bin/sh\nnobody:x:65534:65534::/:/bin/sh\n")
+    layer.add("etc/passwd", b"root:x:0:0::/root:/bin/sh\nsys:x:3:3::/:/bin/sh\n"
+                            b"www-data:x:33:33::/var/www:/bin/sh\nnobody:x:65534:65534::/:/bin/sh\n")
     layer.add("etc/group", b"root:x:0:\nwheel:x:10:root\nwww-data:x:33:\nnogroup:x:65534:\n")
     return layer.finish()
 
