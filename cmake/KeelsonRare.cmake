@@ -23,3 +23,11 @@ foreach(section text rodata)
 endforeach()
 set(KVS_RARE_SCRIPT ${PROJECT_BINARY_DIR}/rare.ld)
 file(CONFIGURE OUTPUT ${KVS_RARE_SCRIPT} CONTENT "${script}")
+
+# KVS_PACKED_RELOCATIONS: the linker's option that shrinks the table of relocations, all of which is read at the start.
+check_linker_flag(C -Wl,--fatal-warnings,-z,pack-relative-relocs KVS_PACKS_RELOCATIONS)
+include(CheckSymbolExists)
+check_symbol_exists(DT_RELR elf.h KVS_LOADS_PACKED_RELOCATIONS) # since glibc 2.36
+if(KVS_PACKS_RELOCATIONS AND KVS_LOADS_PACKED_RELOCATIONS)
+  set(KVS_PACKED_RELOCATIONS -Wl,-z,pack-relative-relocs)
+endif()

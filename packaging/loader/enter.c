@@ -11,6 +11,7 @@
 
 #include <linux/limits.h>
 
+#include "base/system_call.h"
 #include "machine.h"
 
 #define ORIGIN "$ORIGIN"

@@ -12,13 +12,8 @@ set_source_files_properties(on_demand.c PROPERTIES COMPILE_DEFINITIONS GZIP_WITH
 set_target_properties(keelson-servers PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${to}/lib/keelson INSTALL_RPATH "$ORIGIN"
   KVS_STATIC_LIBRARIES "OPENSSL;YAML;XXHASH;SODIUM;PCRE2;ZLIB;PROTOBUFC")
 target_link_options(keelson-servers PRIVATE
-  -Wl,--version-script=${here}/exports.map,-T,${KVS_RARE_SCRIPT},-z,defs,--as-needed,--gc-sections,--disable-new-dtags)
-check_linker_flag(C -Wl,--fatal-warnings,-z,pack-relative-relocs KVS_PACKS_RELOCATIONS)
-include(CheckSymbolExists)
-check_symbol_exists(DT_RELR elf.h KVS_LOADS_PACKED_RELOCATIONS) # since glibc 2.36
-if(KVS_PACKS_RELOCATIONS AND KVS_LOADS_PACKED_RELOCATIONS)
-  target_link_options(keelson-servers PRIVATE -Wl,-z,pack-relative-relocs)
-endif()
+  -Wl,--version-script=${here}/exports.map,-T,${KVS_RARE_SCRIPT},-z,defs,--as-needed,--gc-sections,--disable-new-dtags
+  ${KVS_PACKED_RELOCATIONS})
 
 # Code is laid out in the order in which the linker takes it from archives. What a worker does not run is in an archive after
 # all others, so it and the modules that only it needs follow the worker's code.

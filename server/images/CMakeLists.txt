@@ -2,17 +2,24 @@
 if(TARGET kube-dns AND NOT KVS_FUZZ)
   set(pause ${CMAKE_CURRENT_BINARY_DIR}/pause)
   set(images ${CMAKE_BINARY_DIR}/share/keelson/images.tar)
-  # Alone in its image, so without libraries or sanitizers.
+  # Alone in its image, so without libraries or sanitizers. At the entry, the stack is not aligned for vector registers.
+  if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|aarch64)$")
+    set(bare -nostdlib -ffreestanding -fno-stack-protector -mgeneral-regs-only -Wl,--entry=main)
+  endif()
   add_custom_command(
     OUTPUT ${pause}
-    COMMAND ${CMAKE_C_COMPILER} -std=c11 -D_GNU_SOURCE -Os -static -s -o ${pause} ${CMAKE_CURRENT_SOURCE_DIR}/pause.c
-    DEPENDS pause.c)
+    COMMAND ${CMAKE_C_COMPILER} -std=c11 -D_GNU_SOURCE -O2 -static -s ${bare} -I${PROJECT_SOURCE_DIR}/lib -o ${pause}
+            ${CMAKE_CURRENT_SOURCE_DIR}/pause.c
+    DEPENDS pause.c ${PROJECT_SOURCE_DIR}/lib/base/system_call.h)
   # No other process shares the libraries of an image, so they are linked in, and only the parts that it uses.
   add_executable(image-dns $<TARGET_OBJECTS:kube-dns>)
   target_link_libraries(image-dns PRIVATE kvs_kube_dns_driver kvs_server_shared kvs_server_files kvs_flags)
   set_target_properties(image-dns PROPERTIES OUTPUT_NAME kube-dns RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}
     LINKER_LANGUAGE C KVS_STATIC_LIBRARIES "OPENSSL;NGHTTP2;UV;YAML;XXHASH")
-  set_property(TARGET image-dns PROPERTY LINK_DEPENDS ${KVS_ARCHIVE_STAMP})
+  if(KVS_HARDEN)
+    target_link_options(image-dns PRIVATE -Wl,-T,${KVS_RARE_SCRIPT},--gc-sections ${KVS_PACKED_RELOCATIONS})
+  endif()
+  set_property(TARGET image-dns PROPERTY LINK_DEPENDS ${KVS_RARE_SCRIPT} ${KVS_ARCHIVE_STAMP})
   add_custom_command(
     OUTPUT ${images}
     COMMAND ${CMAKE_COMMAND} -E make_directory ${CMAKE_BINARY_DIR}/share/keelson
