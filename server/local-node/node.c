@@ -66,6 +66,7 @@ static struct plan node_plan(const struct node *n)
     settings.pod_cidr = n->fabric.pods;
     settings.flags = extra_config_flags(&n->extra_config);
     settings.runc = capable_of_cgroups() ? node_runc(n) : NO_CGROUPS_RUNTIME;
+    settings.shim = cluster_shim(n->bin, n->cluster->saved.config);
     settings.is_guest = capable_is_guest();
     settings.may_lower_score = capable_of_lower_scores();
     settings.local.is_first_node = n->number == 1;

@@ -1,5 +1,6 @@
 """The included container runtime and its settings, and a runtime of the machine's own."""
 import contextlib
+import functools
 import json
 import os
 import shutil
@@ -167,7 +168,7 @@ def case_shared_shims(c: Cluster) -> None:
 
 
 def case_changing_the_shim(c: Cluster) -> None:
-    """Running pods keep the shim that they have."""
+    """Running pods keep the shim that they have, also after a return to programs that lack ours."""
     def choose(shim: str, pod: str) -> str:
         server.write("/etc/keelson/config.yaml", f"shim: {shim}\n")
         keelson(server, "init")
@@ -178,15 +179,16 @@ def case_changing_the_shim(c: Cluster) -> None:
     c.found(server, "init", "--disable=ingress", "--disable=dns")
     assert choose("containerd", "theirs") == "containerd-shim-runc-v2"
     assert choose("keelson", "ours") == SHIM
+    assert choose("containerd", "again") == "containerd-shim-runc-v2"
     before = shims_of(server)
     server.sh(f"cp -RL {DATA}/programs/current /root/older && rm /root/older/libexec/keelson/{SHIM}")
-    refused(server, "lacks Keelson's shim", "upgrade", "/root/older")
-    assert choose("containerd", "again") == "containerd-shim-runc-v2"
-    refused(server, "lacks Keelson's shim", "upgrade", "/root/older")
-    assert shims_of(server).items() > before.items()
+    keelson(server, "upgrade", "/root/older")
+    server.run("systemctl", "restart", "keelson-containerd")
     for pod in before:
-        assert c.kubectl("exec", pod, "--", "cat", "/pages/index.html") == PAGE.decode()
+        assert eventually(functools.partial(c.kubectl, "exec", pod, "--", "cat", "/pages/index.html")) == PAGE.decode()
+    assert shims_of(server) == before
 
+    keelson(server, "upgrade")
     assert choose("keelson", "last") == SHIM
     server.power_off()
     server.boot()

@@ -55,6 +55,7 @@ def case_short_selinux_labels(c: Cluster) -> None:
         f"{programs}/bin/keelson": "bin_t", f"{programs}/libexec/keelson/kvstored": "bin_t",
         f"{programs}/bin/kubelet": "kubelet_exec_t", f"{programs}/lib/keelson/glibc/libc.so.6": "lib_t",
         f"{programs}/libexec/keelson/containerd-shim-runc-v2": "container_runtime_exec_t",
+        f"{DATA}/generated/containerd-shim-keelson-v1": "container_runtime_exec_t",
         f"{DATA}/pki/keys.json": "container_var_lib_t", f"{DATA}/containerd/overlayfs/snapshots/1": "container_file_t",
         f"{DATA}/containerd/overlayfs/snapshots/1/fs": "<<none>>", f"{VOLUMES}/claim": "container_file_t"})
     assert with_selinux(machine, "sync")[1] == ""

@@ -63,7 +63,7 @@ struct cluster_saved {
     bool has_hollow;        /* --hollow was given, and is not the default */
     unsigned hollow;
     /* Checked settings, under the keys of the configuration file: addons, registries, tlsSANs,
-     * podCIDR, serviceCIDR, clusterDomain and bindAddress. Any may be absent; NULL: all are.
+     * podCIDR, serviceCIDR, clusterDomain, shim and bindAddress. Any may be absent; NULL: all are.
      * port_choice.c has two more. */
     yyjson_mut_val *config;
     char name[CLUSTER_NAME_MAX];   /* of the control plane's node */
@@ -169,6 +169,8 @@ bool cluster_settings_parse(const char *text, struct cluster_saved *ret_saved);
 /* settle.c: fills in what the command line has not said. KVS_E_INVALID: a bad name, or ports that
  * others have. */
 KVS_MUST_USE int cluster_settle(struct cluster *c, struct kvs_error *error);
+/* settle.c: the shim for nodes with these programs and settings; NULL: containerd's own. */
+const char *cluster_shim(const char *bin, yyjson_mut_val *config);
 /* settle.c: a copy of `saved.config`, with the changes of the options. */
 yyjson_mut_val *cluster_changed_config(const struct cluster *c);
 /* settle.c: the number of simulated nodes without --hollow. */

@@ -11,6 +11,8 @@
 #include "cluster/local/port_choice.h"
 #include "cluster/script/address_text.h"
 #include "cluster/script/capable.h"
+#include "cluster/script/files.h"
+#include "cluster/script/run.h"
 #include "kube/object/text/names.h"
 
 enum { HOLLOW = 3 };
@@ -145,6 +147,23 @@ static int settle_ranges(const struct cluster *c, struct kvs_error *error)
     return 0;
 }
 
+/* Ours needs the containerd that comes with us. Only a build has it beside the other programs. */
+const char *cluster_shim(const char *bin, yyjson_mut_val *config)
+{
+    const char *const folders[] = {capable_runtime(bin), bin};
+
+    if (folders[0] == NULL || !text_is(json_str(config, "shim"), "keelson") ||
+        capable_containerd_version(files_join(folders[0], "ctr")) != 2) {
+        return NULL;
+    }
+    for (size_t i = 0; i < ARRAY_LEN(folders); i++) {
+        if (run_exists(files_join(folders[i], PLAN_SHIM))) {
+            return files_join(folders[i], PLAN_SHIM);
+        }
+    }
+    return NULL;
+}
+
 /* Addresses and names of services are in the stored objects, so they cannot change. */
 static int settle_config(struct cluster *c, struct kvs_error *error)
 {
@@ -162,6 +181,9 @@ static int settle_config(struct cluster *c, struct kvs_error *error)
                              "%s is %s, and cannot be changed in an existing cluster", fixed[i][0],
                              fixed[i][1]);
         }
+    }
+    if (text_is(json_str(changes, "shim"), "keelson") && cluster_shim(c->bin, changes) == NULL) {
+        return error_set(error, KVS_E_INVALID, PLAN_SHIM_NEEDS);
     }
     c->saved.config = cluster_changed_config(c);
     return settle_ranges(c, error);

@@ -35,6 +35,7 @@
 #define HOST_NODE_CONF     HOST_GENERATED "/node.conf"
 #define HOST_PROXY_CONF    HOST_GENERATED "/proxy.conf"
 #define HOST_MASTER_CONF   HOST_GENERATED "/master.conf" /* for our own commands on servers */
+#define HOST_SHIM          HOST_GENERATED "/containerd-shim-keelson-v1"
 #define HOST_STORE_CRL     HOST_GENERATED "/store.crl"
 #define HOST_STORE_CONF    HOST_GENERATED "/store.conf"
 

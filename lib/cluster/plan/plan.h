@@ -11,9 +11,11 @@
 #define PLAN_SERVICE_CIDR "10.96.0.0/16"
 #define PLAN_DOMAIN       "cluster.local"
 #define PLAN_SHIM         "containerd-shim-keelson-v1"
-#define PLAN_PAUSE_IMAGE  "docker.io/keelson/pause:1"
-#define PLAN_DNS_IMAGE    "docker.io/keelson/kube-dns:1"
-#define PLAN_COREFILE     "coredns.yaml" /* among the add-ons */
+#define PLAN_SHIM_NEEDS                                                                            \
+    "shim: keelson needs containerd 2, which Keelson's packages and archive include"
+#define PLAN_PAUSE_IMAGE "docker.io/keelson/pause:1"
+#define PLAN_DNS_IMAGE   "docker.io/keelson/kube-dns:1"
+#define PLAN_COREFILE    "coredns.yaml" /* among the add-ons */
 /* The names of the machine, in the pods and nodes of a local cluster. */
 #define PLAN_HOST_NAME       "host.keelson.internal"
 #define PLAN_HOST_ALIAS      "host.minikube.internal"
@@ -60,7 +62,6 @@ struct plan_installed {
     const char *proxy_variables; /* for containerd, as lines of NAME=VALUE; NULL: none */
     const char *runtime_socket;  /* of the machine's own runtime; NULL: we run containerd */
     const char *default_handler; /* NULL: runc */
-    const char *shim;            /* the program for handlers like runc; NULL: containerd's own */
     yyjson_mut_val *handlers;    /* {NAME: PROGRAM}, besides runc */
     const char *dns_memory;      /* the request of a DNS pod; NULL or "": 70Mi */
     const char *server_label;    /* the value of the servers' label; NULL: "" */
@@ -99,6 +100,7 @@ struct plan_settings {
     yyjson_mut_val *encryption_keys; /* list of {name, secret}; the first encrypts */
     yyjson_mut_val *addons;          /* {NAME: bool}; absent names have their default */
     const char *runc;
+    const char *shim;     /* the program for handlers like runc; NULL: containerd's own */
     bool is_guest;        /* root only in a user namespace */
     bool may_lower_score; /* the OOM score of processes */
     struct plan_local local;

@@ -42,6 +42,16 @@ const char *capable_runtime(const char *bin)
     return access(textf("%s/containerd", folder), X_OK) == 0 ? folder : NULL;
 }
 
+unsigned capable_containerd_version(const char *ctr)
+{
+    const char *output;
+
+    if (!run_quietly(ARGS(ctr, "--version"), &output)) {
+        return 0;
+    }
+    return strstr(output, "/containerd/v") != NULL ? 2 : 1;
+}
+
 const char *capable_plugins(void)
 {
     static const char *const folders[] = {"/opt/cni/bin", "/usr/lib/cni", "/usr/libexec/cni"};

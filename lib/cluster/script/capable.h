@@ -18,6 +18,8 @@ bool capable_of_cgroups(void);
 /* The directory of the container runtime that is installed with the programs in `bin`; NULL: none.
  */
 const char *capable_runtime(const char *bin);
+/* 1, or 2 for any later one, as the program `ctr` prints it; 0, silently, if that fails. */
+unsigned capable_containerd_version(const char *ctr);
 
 /* Where the network plugins are; NULL: nowhere. */
 const char *capable_plugins(void);

@@ -21,6 +21,7 @@ static const struct rule {
 } rules[] = {
     {HOST_DATA, "(/.*)?", "container_var_lib_t"},
     {HOST_GENERATED, "(/.*)?", "container_var_lib_t"},
+    {HOST_GENERATED, "/containerd-shim-.+", "container_runtime_exec_t"},
     {HOST_PROGRAMS, "(/.*)?", "container_var_lib_t"},
     {HOST_PROGRAMS, "/[^/]+/lib/.+", "lib_t"},
     {HOST_PROGRAMS, "/[^/]+/bin/.+", "bin_t"},

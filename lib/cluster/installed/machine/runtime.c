@@ -13,14 +13,13 @@
 #include "cluster/installed/machine/programs.h"
 #include "cluster/installed/machine/runtime_ask.h"
 #include "cluster/plan/paths.h"
-#include "cluster/plan/plan.h"
+#include "cluster/script/capable.h"
 #include "cluster/script/files.h"
 #include "cluster/script/run.h"
 #include "kube/object/text/names.h"
 
 /* A third name of the socket, by which we recognize the usual one after containerd has ended. */
 #define OFFERED HOST_RUN "/offered.sock"
-#define TASKS   HOST_RUN "/containerd/io.containerd.runtime.v2.task/k8s.io"
 
 enum { ANSWER_MS = 5000 };
 
@@ -61,13 +60,6 @@ yyjson_mut_val *runtime_handlers(const struct host *h)
     return handlers;
 }
 
-static bool is_version_2(const char *ctr)
-{
-    const char *output;
-
-    return run_quietly(ARGS(ctr, "--version"), &output) && strstr(output, "/containerd/v") != NULL;
-}
-
 /* --- settings --------------------------------------------------------------------------------- */
 
 static bool is_plain_path(struct kvs_view path)
@@ -100,49 +92,6 @@ bool runtime_check_default(const char *key, yyjson_mut_val *value)
 
     return kube_name_dns1123_label(kube_json_str(value), &messages) ||
            fail("%s: %s is not a name of lowercase letters, digits and '-'", key, json_text(value));
-}
-
-bool runtime_check_shim(const char *key, yyjson_mut_val *value)
-{
-    return yyjson_mut_equals_str(value, "containerd") || yyjson_mut_equals_str(value, "keelson") ||
-           fail("%s: %s is neither containerd nor keelson", key, json_text(value));
-}
-
-static bool has_pod_with_our_shim(void)
-{
-    JSON_EACH(id, files_list(TASKS)) {
-        struct kvs_view shim = files_read(textf(TASKS "/%s/shim-binary-path", json_str(id, "")));
-
-        if (view_ends_with(shim, "/" PLAN_SHIM)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* When containerd restarts, it forgets the pods whose shim's program it cannot find. */
-bool runtime_check_programs(const struct host *h, const char *prefix)
-{
-    return programs_find(prefix, PLAN_SHIM) != NULL ||
-           (!text_is(h->shim, "keelson") && !has_pod_with_our_shim()) ||
-           fail("%s lacks Keelson's shim, which this machine uses; set shim: containerd, repeat "
-                "keelson init or join, and replace the machine's pods first",
-                prefix);
-}
-
-static bool place_shim(struct host *h, const char *shim)
-{
-    const char *ctr = programs_find(programs_own(), "ctr");
-
-    h->shim = shim;
-    if (text_is(shim, "containerd")) {
-        return true;
-    }
-    if (!runtime_is_ours(h)) {
-        return fail("shim: with runtimeEndpoint, it belongs in that runtime's own configuration");
-    }
-    return (ctr != NULL && is_version_2(ctr)) ||
-           fail("shim: keelson needs containerd 2, which Keelson's packages and archive include");
 }
 
 bool runtime_check_handlers(const char *key, yyjson_mut_val *value)
@@ -197,9 +146,6 @@ bool runtime_place(struct host *h, const struct given *given)
     }
     if (*given->default_runtime != '\0') {
         h->default_runtime = given->default_runtime;
-    }
-    if (*given->shim != '\0' && !place_shim(h, given->shim)) {
-        return false;
     }
     preferred = h->default_runtime;
     if (!runtime_is_ours(h) && (*preferred != '\0' || !kube_json_is_empty(h->runtime_handlers))) {
@@ -260,7 +206,7 @@ bool runtime_answers(const char *socket_path, unsigned timeout_ms)
 
 bool runtime_is_current(void)
 {
-    return is_version_2(host_program("ctr"));
+    return capable_containerd_version(host_program("ctr")) == 2;
 }
 
 static bool is_same_file(const char *one, const char *other)

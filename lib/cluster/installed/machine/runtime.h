@@ -10,11 +10,8 @@
 bool runtime_check_endpoint(const char *key, yyjson_mut_val *value);
 bool runtime_check_handlers(const char *key, yyjson_mut_val *value);
 bool runtime_check_default(const char *key, yyjson_mut_val *value);
-bool runtime_check_shim(const char *key, yyjson_mut_val *value);
 /* Copies these settings to `machine`, and checks them together. */
 bool runtime_place(struct host *h, const struct given *given);
-/* Fails if the machine or one of its pods needs our shim, and the programs at `prefix` lack it. */
-bool runtime_check_programs(const struct host *h, const char *prefix);
 /* Names the settings that the machine's own runtime does not get. */
 void runtime_warn_of_unused(const struct host *h);
 

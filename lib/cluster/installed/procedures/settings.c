@@ -13,6 +13,7 @@
 #include "cluster/installed/machine/http_proxy.h"
 #include "cluster/installed/machine/programs.h"
 #include "cluster/installed/machine/runtime.h"
+#include "cluster/installed/machine/shim.h"
 #include "cluster/installed/network/families.h"
 #include "cluster/installed/network/firewall.h"
 #include "cluster/installed/network/nat_detect.h"
@@ -242,8 +243,8 @@ static const struct setting settings[] = {
      {"string", "runc", "", "The handler for pods without a RuntimeClass.", NULL}},
     {"shim",
      SCOPE_MACHINE,
-     0,
-     runtime_check_shim,
+     SETTING_FOR_LOCAL,
+     shim_check_setting,
      {"containerd or keelson", "containerd", "",
       "The shim that the included containerd uses for new pods; Keelson's takes less memory.",
       NULL}},
@@ -785,6 +786,6 @@ bool settings_place(struct host *h, const struct given *given, const char *peer)
         h->opens_firewall = yyjson_mut_is_true(given->opens_firewall);
     }
     return nat_choose(h, given) && http_proxy_place(h, given) && data_dir_choose(h, given) &&
-           runtime_place(h, given) && place_name(h, given->name) &&
+           runtime_place(h, given) && shim_place(h, given) && place_name(h, given->name) &&
            place_address(h, families_given_address(h, given), peer);
 }

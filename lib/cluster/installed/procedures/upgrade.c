@@ -111,8 +111,8 @@ static bool check_programs(struct task *t)
     if (prefix == NULL ||
         !(files_exists(textf("%s/bin/keelson", prefix)) ||
           fail("%s is not an unpacked archive of Keelson", prefix)) ||
-        !programs_check(prefix) || !runtime_check_programs(t->host, prefix) ||
-        (source != NULL && !is_intact(prefix)) || (u->id = programs_id(prefix)) == NULL) {
+        !programs_check(prefix) || (source != NULL && !is_intact(prefix)) ||
+        (u->id = programs_id(prefix)) == NULL) {
         return false;
     }
     if (u->options.public_key != NULL) {

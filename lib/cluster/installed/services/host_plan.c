@@ -4,6 +4,7 @@
 
 #include "cluster/installed/machine/http_proxy.h"
 #include "cluster/installed/machine/runtime.h"
+#include "cluster/installed/machine/shim.h"
 #include "cluster/installed/network/cni_folders.h"
 #include "cluster/installed/network/direct.h"
 #include "cluster/installed/state/system.h"
@@ -57,6 +58,7 @@ struct plan_settings host_plan_settings(const struct host *h)
         .domain = h->cluster.domain,
         .flags = host_flags(h),
         .runc = host_program("runc"),
+        .shim = shim_program(h),
         .is_guest = capable_is_guest(),
         .may_lower_score = capable_of_lower_scores(),
         .installed = {.id = h->id,
@@ -71,9 +73,6 @@ struct plan_settings host_plan_settings(const struct host *h)
                       .proxy_variables = http_proxy_variables(h),
                       .runtime_socket = runtime_is_ours(h) ? NULL : runtime_socket(h),
                       .default_handler = or_null(h->default_runtime),
-                      .shim = text_is(h->shim, "keelson") ? HOST_CURRENT
-                                  "/libexec/keelson/" PLAN_SHIM
-                                                          : NULL,
                       .dns_memory = h->cluster.dns_memory,
                       .server_label = h->cluster.server_label,
                       .servers = h->cluster.servers,

@@ -7,6 +7,7 @@
 #include "cluster/installed/identity/certificates.h"
 #include "cluster/installed/machine/labels.h"
 #include "cluster/installed/machine/programs.h"
+#include "cluster/installed/machine/shim.h"
 #include "cluster/installed/network/cni_folders.h"
 #include "cluster/installed/network/nat.h"
 #include "cluster/installed/network/nat_device.h"
@@ -96,7 +97,7 @@ static bool is_outdated(enum component_id id, const struct host *h)
 
 bool services_write(const struct host *h, bool renew)
 {
-    if (!disks_record() || !certificates_write(h, renew) || !generated_write(h)) {
+    if (!disks_record() || !certificates_write(h, renew) || !shim_write(h) || !generated_write(h)) {
         return false;
     }
     accounts_create(h);
