@@ -49,7 +49,7 @@ def search_path(shim: str) -> str:
 def busybox_layer() -> bytes:
     layer = Layer()
     applets = subprocess.run([BUSYBOX, "--list"], capture_output=True, text=True, check=True).stdout.split()
-    for folder in "bin", "etc", "home", "root", "var", "var/run", "var/www":
+    for folder in "bin", "dev", "etc", "home", "proc", "root", "run", "sys", "var", "var/run", "var/www":
         layer.add_folder(folder)
     layer.add_folder("tmp", 0o1777)
     layer.add_busybox(applet for applet in applets if applet != "busybox")
