@@ -225,7 +225,9 @@ def case_upstream136_deletes_what_it_cannot_decrypt(server):
                30, "a refusal for lack of the second verb")
     grant(verb)
     wait_until(lambda: server.call("DELETE", f"{path}/a", unsafe, headers=jane)[0] == 200, 30, "the deletion")
-    expect(server.call("DELETE", f"{path}/b?{option}=true")[0] == 200, "the option in the query")
+    # That deletion makes the server load its caches again. A client repeats a call that gets 429 meanwhile.
+    answer = wait_until(lambda: (found := server.call("DELETE", f"{path}/b?{option}=true"))[0] != 429 and found, 30, "an answer")
+    expect(answer[0] == 200, ("the option in the query", answer))
     wait_until(lambda: names_in(server, f"{path}?resourceVersion=0") == ["readable"], 60, "the list")
     wait_until(lambda: b'"apiserver.k8s.io/unsafe-delete-ignore-read-error":""' in read_bytes(f"{server.folder}/audit.log"), 30,
                "the annotation in the audit log")
