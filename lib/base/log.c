@@ -12,6 +12,7 @@
 #include "base/assert.h"
 #include "base/buf.h"
 #include "base/log_levels.h"
+#include "base/utf8.h"
 #include "base/view.h"
 #include "kvstore/err.h"
 
@@ -158,7 +159,7 @@ static void log_append_field(struct buf *b, const struct log_field *f)
     buf_append_u8(b, ':');
     switch (f->type) {
     case LOG_FIELD_STR:
-        buf_append_json(b, view_str(f->str != NULL ? f->str : ""));
+        utf8_append_json(b, view_str(f->str != NULL ? f->str : ""));
         break;
     case LOG_FIELD_I64:
         buf_printf(b, "%" PRId64, (int64_t)f->number);
@@ -226,7 +227,7 @@ log_format_json(struct buf *b, enum log_level level, const char *caller, const c
     buf_append_str(b, "\",\"caller\":");
     buf_append_json(b, view_str(caller));
     buf_append_str(b, ",\"msg\":");
-    buf_append_json(b, view_str(msg));
+    utf8_append_json(b, view_str(msg));
 }
 
 static void

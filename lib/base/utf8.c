@@ -142,3 +142,15 @@ void utf8_append_valid(struct buf *to, struct kvs_view text)
         buf_append(to, bytes, utf8_put(bytes, utf8_at(text, at, &len)));
     }
 }
+
+void utf8_append_json(struct buf *to, struct kvs_view text)
+{
+    BUF(repaired);
+
+    if (!utf8_is_valid(text)) {
+        utf8_append_valid(&repaired, text);
+        to->failed = to->failed || repaired.failed;
+        text = buf_view(&repaired);
+    }
+    buf_append_json(to, text);
+}

@@ -34,4 +34,8 @@ bool utf8_is_valid(struct kvs_view text);
 /* Appends `text` with each invalid byte replaced by U+FFFD. */
 void utf8_append_valid(struct buf *to, struct kvs_view text);
 
+/* The same as a JSON string, for messages: they may quote any bytes, or be cut inside a character.
+ * Not for names, since different ones could become equal. */
+void utf8_append_json(struct buf *to, struct kvs_view text);
+
 #endif

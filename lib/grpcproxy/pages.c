@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/metrics.h"
+#include "base/utf8.h"
 #include "base/view.h"
 #include "rpc/etcd_pb.h"
 #include "rpc/http_fetch.h"
@@ -51,7 +52,7 @@ static void health_reply(struct rpc_call *call, const char *reason)
 
     buf_init(&b);
     buf_printf(&b, "{\"health\":\"%s\",\"reason\":", reason == NULL ? "true" : "false");
-    buf_append_json(&b, view_str(reason != NULL ? reason : ""));
+    utf8_append_json(&b, view_str(reason != NULL ? reason : ""));
     buf_append_str(&b, "}");
     page_reply(call, reason == NULL ? 200 : 503, plain, &b);
 }

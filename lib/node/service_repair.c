@@ -1,6 +1,7 @@
 /* The HTTP pages of a member that has found damage: it is alive, but not ready. */
 #include <stdio.h>
 
+#include "base/utf8.h"
 #include "base/view.h"
 #include "node/node_audit.h"
 #include "node/service_metrics.h"
@@ -41,7 +42,7 @@ bool service_repair_handle(struct service *s, struct rpc_call *rpc)
         service_metrics_write_repairing(s, &body);
     } else if (view_equal_str(path, "/health")) {
         buf_append_str(&body, "{\"health\":\"false\",\"reason\":");
-        buf_append_json(&body, view_str(reason));
+        utf8_append_json(&body, view_str(reason));
         buf_append_str(&body, "}");
     } else if (view_equal_str(path, "/readyz") || view_starts_with(path, "/readyz/")) {
         buf_printf(&body, "[-]data_corruption failed: %s\n", reason);

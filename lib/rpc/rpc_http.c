@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/number.h"
+#include "base/utf8.h"
 #include "base/view.h"
 #include "rpc/rpc_call_int.h"
 #include "rpc/websocket.h"
@@ -377,9 +378,9 @@ void http_fail(struct rpc_call *c, enum rpc_status status, const char *text)
     buf_init(&b);
     /* The text twice: clients of etcd's gateway look for the one or the other. */
     buf_append_str(&b, "{\"error\":");
-    buf_append_json(&b, view_str(text != NULL ? text : ""));
+    utf8_append_json(&b, view_str(text != NULL ? text : ""));
     buf_append_str(&b, ",\"message\":");
-    buf_append_json(&b, view_str(text != NULL ? text : ""));
+    utf8_append_json(&b, view_str(text != NULL ? text : ""));
     buf_printf(&b, ",\"code\":%u}", (unsigned)status);
     if (b.failed) {
         buf_fini(&b);

@@ -7,6 +7,7 @@
  *                 HTTP/1.1, since clients such as etcd3gw decode chunk by chunk. */
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/utf8.h"
 #include "base/view.h"
 #include "rpc/rpc_call_int.h"
 
@@ -222,7 +223,7 @@ static void put_error(struct buf *b, enum rpc_status status, const char *text)
     /* etcd 3.6 has "code", and 3.4 the other two. */
     buf_printf(b, "{\"error\":{\"code\":%u,\"grpc_code\":%u,\"http_code\":%u,\"message\":",
                (unsigned)status, (unsigned)status, rpc_status_http(status));
-    buf_append_json(b, view_str(text != NULL ? text : ""));
+    utf8_append_json(b, view_str(text != NULL ? text : ""));
     buf_append_str(b, "}}\n");
 }
 

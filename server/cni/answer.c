@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/utf8.h"
 #include "base/view.h"
 #include "records.h"
 
@@ -130,7 +131,7 @@ void answer_fault(const struct cni_call *call, const struct cni_fault *fault, st
 {
     buf_printf(to, "{\"cniVersion\": \"%s\", \"code\": %d, \"msg\": ",
                call->version == NULL ? "1.0.0" : call->version, fault->code);
-    buf_append_json(to, view_str(fault->msg));
+    utf8_append_json(to, view_str(fault->msg));
     buf_append_str(to, "}\n");
 }
 

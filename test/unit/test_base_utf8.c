@@ -65,6 +65,9 @@ TEST(invalid)
         assert_int_equal(repaired.len, strlen(cases[i][1]));
         assert_memory_equal(repaired.data, cases[i][1], repaired.len);
     }
+    buf_clear(&repaired);
+    utf8_append_json(&repaired, view_str("\"\xc2\xb5\xe2\x82"));
+    assert_true(view_equal_str(buf_view(&repaired), "\"\\\"\xc2\xb5" BAD BAD "\""));
 }
 
 TEST(values_without_an_encoding)

@@ -1,5 +1,6 @@
 /* A query's page is found by the job, decrypted on the loop, and written as JSON on a worker. */
 #include "kube/storage/history/history_int.h"
+#include "base/utf8.h"
 #include "kube/storage/history/sift.h"
 
 enum { QUERIES_MAX = 32, ANSWER_BYTES = 2 << 20 };
@@ -61,7 +62,7 @@ static void write_page(struct loop_work *w)
     }
     if (q->error.code != 0) {
         buf_append_str(to, ",\"error\":");
-        buf_append_json(to, view_str(q->error.msg));
+        utf8_append_json(to, view_str(q->error.msg));
     }
     write_changes(q);
     buf_append_str(to, ",\"gaps\":[");

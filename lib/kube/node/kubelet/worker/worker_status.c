@@ -14,15 +14,7 @@ enum { MESSAGES_MAX = 12 * 1024 }; /* of all containers of a pod together */
 /* Containers and runtimes write any bytes; the API server takes only UTF-8. */
 static void write_cut(struct buf *to, const char *text, size_t bytes_max)
 {
-    struct kvs_view cut = text != NULL ? view_make(text, strnlen(text, bytes_max)) : view_str("");
-    BUF(repaired);
-
-    if (utf8_is_valid(cut)) {
-        buf_append_json(to, cut);
-        return;
-    }
-    utf8_append_valid(&repaired, cut);
-    buf_append_json(to, buf_view(&repaired));
+    utf8_append_json(to, text != NULL ? view_make(text, strnlen(text, bytes_max)) : view_str(""));
 }
 
 static void write_text(struct buf *to, const char *text)

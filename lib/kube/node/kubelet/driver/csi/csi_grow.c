@@ -7,6 +7,7 @@
 
 #include "base/alloc.h"
 #include "base/path.h"
+#include "base/utf8.h"
 #include "base/view.h"
 #include "base/attr.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
@@ -164,7 +165,7 @@ static void expansion_failed(struct growth *g, const struct csi_result *result)
     }
     buf_append_str(
         &body, "\"conditions\":[{\"type\":\"NodeResizeError\",\"status\":\"True\",\"message\":");
-    buf_append_json(&body, view_str(why));
+    utf8_append_json(&body, view_str(why));
     buf_append_str(&body, "}]}}");
     tell_claim(g, &body, claim_told);
 }

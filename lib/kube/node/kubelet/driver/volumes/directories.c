@@ -10,6 +10,7 @@
 #include "base/attr.h"
 #include "base/path.h"
 #include "base/tree.h"
+#include "base/utf8.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
 #include "kube/object/text/names.h"
@@ -51,7 +52,7 @@ static void reply_failure(const struct removing *r)
     buf_init(&body);
     buf_append_str(&body, "{\"kind\":\"Status\",\"apiVersion\":\"v1\",\"status\":\"Failure\","
                           "\"code\":500,\"message\":");
-    buf_append_json(&body, view_str(message));
+    utf8_append_json(&body, view_str(message));
     buf_append_str(&body, "}");
     serve_body(r->call, 500, "application/json", &body);
 }
