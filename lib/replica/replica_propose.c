@@ -1,6 +1,7 @@
 /* Proposals: gathered into batches by replica_propose(), one core_propose() per batch. */
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/poison.h"
 #include "replica/replica_int.h"
 
 void replica_batch_free(struct replica_batch *b)
@@ -126,7 +127,7 @@ static void batch_recycle(struct replica *r, struct replica_batch *b)
     }
     b->n = 0;
     b->bytes = 0;
-    if (r->spare_batch == NULL && b->capacity <= REPLICA_BATCH_ENTRIES) {
+    if (!KVS_POISONS && r->spare_batch == NULL && b->capacity <= REPLICA_BATCH_ENTRIES) {
         r->spare_batch = b;
     } else {
         replica_batch_free(b);

@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/poison.h"
 #include "base/view.h"
 #include "rpc/rpc_call_int.h"
 #include "rpc/rpc_text.h"
@@ -94,7 +95,8 @@ static void call_free(struct rpc_call *c)
     call_release_held(c);
     call_leave_account(c);
     buf_fini(&c->backlog);
-    if (s->n_free_calls >= CALLS_FREE_MAX || s->freed) {
+    /* The next request would get this address, which would hide a late use from the sanitizer. */
+    if (KVS_POISONS || s->n_free_calls >= CALLS_FREE_MAX || s->freed) {
         arena_fini(&c->arena);
         kvs_free(c);
     } else {

@@ -19,6 +19,7 @@
 #include "loop/stream.h"
 #include "loop/udp.h"
 #include "rpc/rpc_queue.h"
+#include "rpc/rpc_server.h"
 
 /* `beyond` is 0 or 1. */
 typedef void fault_fn(size_t beyond);
@@ -272,6 +273,40 @@ TEST(the_buffers_that_sockets_are_read_into)
         expect_seen(read_from_stream, "use-after-poison");
         expect_seen(read_datagram, "use-after-poison");
     }
+}
+
+static const struct rpc_call *answered;
+
+static void on_request(void *ctx, struct rpc_call *call)
+{
+    (void)ctx;
+    answered = call;
+    rpc_http_reply(call, 204, NULL, NULL, 0, (struct kvs_blob){NULL, 0});
+}
+
+static void use_answered_call(size_t beyond)
+{
+    static const char request[] = "GET / HTTP/1.1\r\nHost: a\r\n\r\n";
+    struct net_addr addr = {.host = "127.0.0.1"};
+    struct rpc_server *server;
+    struct stream *s;
+    struct loop *l;
+
+    kvs_assert(loop_new(&l) == 0);
+    kvs_assert(rpc_server_new(l, &rpc_limits_for_pages, NULL, &server) == 0);
+    rpc_http(server, on_request, NULL);
+    kvs_assert(rpc_listen(server, &addr, NULL, RPC_LISTEN_HTTP, 0, &addr.port, NULL) == 0);
+    kvs_assert(stream_connect(l, &addr, NULL, NULL, &ops, NULL, &s) == 0);
+    kvs_assert(stream_write(s, request, sizeof request - 1) == 0);
+    receive(l, 0);
+    if (beyond) {
+        touch(answered, 0);
+    }
+}
+
+TEST(a_call_that_has_been_answered)
+{
+    expect_seen(use_answered_call, "heap-use-after-free");
 }
 
 static void seconds_to_milliseconds(size_t beyond)
