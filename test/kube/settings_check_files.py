@@ -149,6 +149,11 @@ def case_check_files_of_the_api_server(b: Bench) -> None:
                   {"oidc-ca-file": oidc, "authorization-webhook-config-file": ["--authorization-mode=Webhook"]})
     for flag in "--cors-allowed-origins=(", "--etcd-servers=https://127.0.0.1:port", "--service-node-port-range=9-1":
         refused_alike(b, "kube-apiserver", [*usual, flag])
+    long = b.write("long.json", {"apiVersion": "v1", "kind": "Config", "current-context": "c",
+                                 "contexts": [{"name": "c", "context": {"cluster": "c"}}],
+                                 "clusters": [{"name": "c", "cluster": {"server": f"{i.url}/{'p' * 600}"}}]})
+    for flag in "audit-webhook-config-file", "authentication-token-webhook-config-file":
+        refused_alike(b, "kube-apiserver", [*usual, good["audit-policy-file"], f"--{flag}={long}"], "longer than 510 bytes")
     for listener in i.sockets:  # A real start would wait for their answers.
         listener.close()
     for more, without in (([], ("oidc-ca-file", "authorization-webhook-config-file")),

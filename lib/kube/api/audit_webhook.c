@@ -27,7 +27,7 @@ struct audit_webhook {
     struct log *log;
     struct kubeconfig config;
     struct tls_context *tls; /* NULL: no TLS */
-    char path[512];
+    char path[API_EXCHANGE_PATH_BYTES];
 
     struct list queue;
     size_t n_queued;
@@ -239,9 +239,8 @@ int audit_webhook_open(const struct audit_webhook_options *options,
     http_fetch_init(&w->exchange, webhook_answered);
     loop_timer_init(loop, &w->timer, webhook_due);
     loop_timer_init(loop, &w->deadline, webhook_late);
-    (void)snprintf(w->path, sizeof w->path, "/%.500s", w->config.prefix);
-    api_exchange_clean_path(w->path);
-    if (w->config.server.tls) {
+    err = api_exchange_path(w->config.prefix, w->path, error);
+    if (err == 0 && w->config.server.tls) {
         err = tls_context_new_client(&w->config.tls, &w->tls, error);
     }
     if (err != 0) {

@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/error.h"
+#include "base/path.h"
 #include "base/view.h"
 #include "kube/object/text/url.h"
 
@@ -58,4 +60,17 @@ void api_exchange_clean_path(char *path)
         }
     }
     path[kept == 0 ? 1 : kept] = '\0';
+}
+
+int api_exchange_path(const char *prefix,
+                      char ret_path[API_EXCHANGE_PATH_BYTES],
+                      struct kvs_error *error)
+{
+    if (!path_format(ret_path, API_EXCHANGE_PATH_BYTES, "/%s", prefix)) {
+        return error_set(error, KVS_E_INVALID,
+                         "the path of a webhook's server is longer than %d bytes: %.40s...",
+                         API_EXCHANGE_PATH_BYTES - 2, prefix);
+    }
+    api_exchange_clean_path(ret_path);
+    return 0;
 }

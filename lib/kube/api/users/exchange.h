@@ -13,4 +13,12 @@ api_exchange_target(struct kvs_view url, struct net_addr *ret_target, struct kvs
  * segments, no "." and "..", no slash at the end. */
 void api_exchange_clean_path(char *path);
 
+enum { API_EXCHANGE_PATH_BYTES = 512 };
+
+/* The cleaned path of a webhook whose kubeconfig has this `prefix`. KVS_E_INVALID if it is too
+ * long. */
+KVS_MUST_USE int api_exchange_path(const char *prefix,
+                                   char ret_path[API_EXCHANGE_PATH_BYTES],
+                                   struct kvs_error *error);
+
 #endif

@@ -79,10 +79,12 @@ static int reviewer_set_up(struct api_reviewer *r, struct kvs_error *error)
 {
     const struct kubeconfig *c = &r->config;
     char host[NET_TEXT_MAX];
-    char path[512];
+    char path[API_EXCHANGE_PATH_BYTES];
+    int err = api_exchange_path(c->prefix, path, error);
 
-    (void)snprintf(path, sizeof path, "/%.500s", c->prefix);
-    api_exchange_clean_path(path);
+    if (err != 0) {
+        return err;
+    }
     (void)snprintf(r->path, sizeof r->path, "%s?timeout=%us", path, r->options.timeout_ms / 1000);
     (void)snprintf(r->url, sizeof r->url, "%s://%s%s", c->server.tls ? "https" : "http",
                    net_addr_text(&c->server, host), r->path);
