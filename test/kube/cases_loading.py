@@ -10,7 +10,7 @@ from cases_api import CONFIGMAPS, refused
 from cases_seal import keys, restart
 from harness.checks import equal, explained
 from harness.frames import Relay
-from harness.kube import ApiServer, make_client
+from harness.kube import ApiServer, kubectls, make_client
 from harness.processes import STEP_S, Cluster
 from harness.webhook import webhooks
 
@@ -248,6 +248,18 @@ def case_lost_key_of_a_definition_hides_no_objects(server):
             {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}]}})
     refused(server.call("GET", "/apis/example.com/v1/things/one"), 500, "InternalError", "encrypted")
     equal(server.call("GET", "/apis/apps/v1/things")[0], 404)
+    # client-go reports a stale version, or one whose list fails, as incomplete discovery.
+    aggregated = {"Accept": "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"}
+    equal([group["metadata"]["name"] for group in server.call("GET", "/apis", headers=aggregated)[1]["items"]
+           if group["versions"][0]["freshness"] == "Stale"], ["undecryptable-definitions.keelson.io"])
+    equal(server.must("GET", "/apis")["groups"][-1]["preferredVersion"]["groupVersion"], "undecryptable-definitions.keelson.io/v1")
+    for kubectl in kubectls():
+        assert b"kube-system" in subprocess.check_output([kubectl, f"--kubeconfig={server.kubeconfig}", "get", "namespaces",
+                                                          f"--cache-dir={server.folder}/cache"], timeout=STEP_S)
+    refused(server.call("GET", "/apis/undecryptable-definitions.keelson.io/v1"), 500, "InternalError", "encrypted")
+    restart(server, keys("aesgcm", 1, 0), resources=["customresourcedefinitions.apiextensions.k8s.io"])
+    groups = [group["name"] for group in server.must("GET", "/apis")["groups"]]
+    assert "example.com" in groups and not any("undecryptable" in name for name in groups), groups
 
 
 def case_lost_key_of_objects_that_another_server_writes(server):
@@ -271,3 +283,14 @@ def case_lost_key_of_a_secret_admits_no_removed_machine(server):
     for node, code in ("gone", 401), ("other", 200):
         make_client(server.pki, f"system:node:{node}", "system:nodes")
         equal(server.call("GET", "/api", identity=f"system:node:{node}")[0], code)
+
+
+def case_lost_key_of_the_removed_machines_admits_no_node(server):
+    lose_the_key_of(server, "secrets", "/api/v1/namespaces/kube-system/secrets",
+                    {"metadata": {"name": "keelson-removed"}, "data": {"gone": "dGFn"}})
+    for node in "gone", "other":
+        make_client(server.pki, f"system:node:{node}", "system:nodes")
+        refused(server.call("GET", "/api", identity=f"system:node:{node}"), 500, "InternalError", "keelson-removed cannot be read")
+    server.must("GET", "/api")
+    restart(server, keys("aesgcm", 1, 0))
+    equal([server.call("GET", "/api", identity=f"system:node:{node}")[0] for node in ("gone", "other")], [401, 200])

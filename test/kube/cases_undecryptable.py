@@ -1,8 +1,18 @@
-"""Lists, watches and deletions beside an object whose key is lost."""
-from cases_api import refused
+"""Lists, watches, deletions and controllers beside an object whose key is lost."""
+import contextlib
+import urllib.error
+import urllib.request
+
+from cases_api import CONFIGMAPS, refused
+from cases_hollow import program
+from cases_loading import LEASES
 from cases_next_release import NEXT
 from cases_seal import keys, restart
+from cases_store_writers import pods_of, replica_set, wait_for_log
 from harness.checks import equal
+from harness.files import read_file
+from harness.kube import unverified
+from harness.processes import STEP_S, free_ports
 from harness.upstream import UpstreamApiServer
 
 PATH, ELSEWHERE = (f"/api/v1/namespaces/{name}/podtemplates" for name in ("default", "kube-public"))
@@ -43,3 +53,63 @@ def case_next_unsafe_deletion(server):
     equal(server.call("GET", f"{PATH}/lost")[0], 500)
     server.must("DELETE", f"{PATH}/lost", UNSAFE)
     equal(server.call("GET", f"{PATH}/lost")[0], 404)
+
+
+MANAGER = "kube-controller-manager"
+
+
+@contextlib.contextmanager
+def manager_that_loses(server, resource, path, body):
+    """A controller manager that has loaded `resource` before the key of one object is lost. Yields a test of its readiness."""
+    port, = free_ports(1)
+
+    def is_ready():
+        try:
+            return urllib.request.urlopen(f"https://127.0.0.1:{port}/readyz", context=unverified(), timeout=STEP_S).status == 200
+        except urllib.error.HTTPError:
+            return False
+
+    def use_keys(*numbers):
+        restart(server, keys("aesgcm", *numbers), {"identity": {}}, resources=[resource])
+
+    use_keys(0)
+    server.create(path, body)
+    use_keys(1, 0)  # what the servers write themselves gets the key that stays
+    with program(server, MANAGER, "--leader-elect=false", f"--secure-port={port}", "--node-monitor-grace-period=3s"):
+        wait_for_log(server, MANAGER, "caches synced")
+        assert is_ready()
+        use_keys(1)
+        yield is_ready
+        use_keys(1, 0)
+        server.until(is_ready, "readiness with the key")
+
+
+def case_lost_key_of_a_config_map_stops_only_its_controllers(server):
+    """The object is on the second page of the list, so the first one has emptied the cache."""
+    for i in range(520):
+        server.create(CONFIGMAPS, {"metadata": {"name": f"a{i}"}})
+    with manager_that_loses(server, "configmaps", CONFIGMAPS, {"metadata": {"name": "lost"}}) as is_ready:
+        server.until(lambda: read_file(f"{server.folder}/{MANAGER}.log").count('"resource":"configmaps","code":500') > 1,
+                     "the refusal of the watch, and of the list")
+        replica_set(server, "meanwhile")
+        server.until(lambda: pods_of(server, "meanwhile"), "a pod")
+        server.until(is_ready, "readiness without the key")
+
+
+def case_lost_key_of_a_lease_silences_no_node(server):
+    with manager_that_loses(server, "leases.coordination.k8s.io", LEASES, {"metadata": {"name": "lost"}}):
+        wait_for_log(server, MANAGER, '"resource":"leases","code":500')
+        server.create("/api/v1/nodes", {"metadata": {"name": "n"}, "status": {"conditions": [{"type": "Ready", "status": "True"}]}})
+        # The Job's deadline covers the nodes' grace period and two of the controller's passes, on the manager's own clock.
+        job = "/apis/batch/v1/namespaces/default/jobs"
+        server.create(job, {"metadata": {"name": "clock"}, "spec": {"activeDeadlineSeconds": 14, "template": {"spec": {
+            "restartPolicy": "Never", "containers": [{"name": "c", "image": "i"}]}}}})
+        server.until(lambda: server.must("GET", f"{job}/clock")["status"].get("conditions"), "the Job's deadline")
+        equal([c["status"] for c in server.must("GET", "/api/v1/nodes/n")["status"]["conditions"]], ["True"])
+
+
+def case_lost_key_of_a_workload_makes_the_manager_unready(server):
+    body = {"metadata": {"name": "lost"}, "spec": {"selector": {"matchLabels": {"a": "b"}}, "replicas": 0, "template": {
+        "metadata": {"labels": {"a": "b"}}, "spec": {"containers": [{"name": "c", "image": "i"}]}}}}
+    with manager_that_loses(server, "deployments.apps", "/apis/apps/v1/namespaces/default/deployments", body) as is_ready:
+        server.until(lambda: not is_ready(), "a manager that is not ready")

@@ -10,6 +10,7 @@
 #include "kube/api/forward/extension.h"
 #include "kube/api/forward/peers.h"
 #include "kube/api/api_int.h"
+#include "kube/api/api_sealed.h"
 #include "kube/object/meta/behind_nat.h"
 #include "kube/object/openapi/discovery.h"
 #include "kube/object/schema/version.h"
@@ -34,7 +35,8 @@ static void api_reply_aggregated(struct api_call *c, const char *version, struct
 
 static void api_tell_extensions(struct api_call *c, struct buf *json)
 {
-    if (c->route.kind == KUBE_ROUTE_GROUPS && api_extensions_tell(c->api->extensions, json) != 0) {
+    if (c->route.kind == KUBE_ROUTE_GROUPS && (api_extensions_tell(c->api->extensions, json) != 0 ||
+                                               api_sealed_tell(c->api, json) != 0)) {
         json->failed = true;
     }
 }

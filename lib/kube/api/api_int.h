@@ -52,7 +52,8 @@ struct api_removals {
     struct kube_store_read read;
     struct list waiting; /* struct api_wait.node; not empty while the read is under way */
     uint64_t due_ms;
-    bool has_failed;
+    bool has_failed;    /* the store has not answered */
+    bool is_unreadable; /* it has, but the list cannot be decrypted or decoded */
 };
 
 struct kube_api {

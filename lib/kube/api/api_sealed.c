@@ -5,6 +5,7 @@
 #include "base/view.h"
 #include "kube/api/api_auth.h"
 #include "kube/api/users/wait.h"
+#include "kube/object/openapi/extend.h"
 
 enum { REMOVALS_AGE_MS = 5000, REMOVALS_RETRY_MS = 500 };
 
@@ -129,10 +130,23 @@ bool api_sealed_refuse(struct api_call *c)
     return true;
 }
 
+/* --- discovery -------------------------------------------------------------------------------- */
+
+/* client-go knows this from an extension server that is down: it uses the other groups, and tells
+ * its caller that the list is incomplete. */
+int api_sealed_tell(const struct kube_api *api, struct buf *json)
+{
+    struct kube_extension missing = {.group = VIEW_LITERAL("undecryptable-definitions.keelson.io"),
+                                     .version = VIEW_LITERAL("v1")};
+    const struct kube_cache *definitions =
+        kube_registry_cache(api->registry, kube_resource_of(KUBE_RES_CUSTOM_RESOURCE_DEFINITION));
+
+    return definitions != NULL && definitions->sealed ? kube_extend_discovery(json, &missing, 1)
+                                                      : 0;
+}
+
 /* --- removed machines ------------------------------------------------------------------------- */
 
-/* If the list itself cannot be decrypted, refusing every certificate would lock out the
- * administrator who has to repair it. */
 static void removals_read(struct kube_store_read *r)
 {
     struct kube_api *api = container_of(r, struct kube_api, removals.read);
@@ -147,9 +161,10 @@ static void removals_read(struct kube_store_read *r)
                               r->mod_revision, &item);
     }
     err = err != 0 ? err : kube_removed_set(removed, item);
-    removals->has_failed = err != 0 && err != KVS_E_PERMISSION && err != KVS_E_MALFORMED;
-    if (err != 0 && !removals->has_failed) {
-        log_error(api->log, "cannot read the list of removed machines; their certificates may work",
+    removals->is_unreadable = err == KVS_E_PERMISSION || err == KVS_E_MALFORMED;
+    removals->has_failed = err != 0 && !removals->is_unreadable;
+    if (removals->is_unreadable) {
+        log_error(api->log, "cannot read the list of removed machines, so all nodes are refused",
                   LOG_STR("reason", kvs_strerror(err)));
     }
     kube_item_unref(item);
@@ -171,14 +186,32 @@ static int removals_ask(struct kube_api *api)
                                         &api->removals.read);
 }
 
+/* The administrator has to repair the list, and has the certificate of a server. Admitting those
+ * gives a removed server nothing, since it has held the key of the CA. */
+static int removals_refuse_node(const struct api_call *c, struct kube_status *status)
+{
+    if (!c->api->removals.is_unreadable ||
+        !kube_removed_is_node(rpc_call_peer(c->call)->common_name)) {
+        return 0;
+    }
+    kube_status_internal(status,
+                         "cannot tell whether this machine was removed, because the Secret "
+                         "%s cannot be read; add its key to --encryption-provider-config",
+                         KUBE_REMOVED_KEY);
+    return KVS_E_INVALID;
+}
+
 int api_sealed_read_removals(struct api_call *c, struct kube_status *status)
 {
     struct kube_api *api = c->api;
     struct api_removals *r = &api->removals;
     bool is_due = loop_now_ms(api->loop) >= r->due_ms;
 
-    if (!api->auth->removed.secrets->sealed || (!is_due && !r->has_failed)) {
+    if (!api->auth->removed.secrets->sealed) {
         return 0;
+    }
+    if (!is_due && !r->has_failed) {
+        return removals_refuse_node(c, status);
     }
     if (!is_due || (list_empty(&r->waiting) && removals_ask(api) != 0)) {
         kube_status_loading(status);

@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/attr.h"
+#include "base/error.h"
 #include "base/path.h"
 #include "base/text_file.h"
 #include "kube/api/manifest_folder.h"
@@ -31,11 +32,8 @@ static int manifests_next(struct manifests *m);
 
 static int manifests_error(struct manifests *m, int code, const char *why)
 {
-    struct kvs_error *error = m->options.error;
-
-    error->code = code;
-    (void)snprintf(error->msg, sizeof error->msg, "%.120s: %.120s", m->path, why);
-    return code;
+    return m->path[0] == '\0' ? error_set(m->options.error, code, "%s", why)
+                              : error_set(m->options.error, code, "%.120s: %s", m->path, why);
 }
 
 static void manifests_free(struct manifests *m)

@@ -43,11 +43,16 @@ static bool removed_is_node(const char *user, struct kvs_view *ret_node)
                             view_cut_prefix(view_str(user), KUBE_PROXY_USER, ret_node));
 }
 
-bool kube_removed_may_apply(const char *user, const char *uid)
+bool kube_removed_is_node(const char *user)
 {
     struct kvs_view node;
 
-    return removed_is_node(user, &node) ||
+    return removed_is_node(user, &node);
+}
+
+bool kube_removed_may_apply(const char *user, const char *uid)
+{
+    return kube_removed_is_node(user) ||
            (uid != NULL && view_starts_with(view_str(uid), KUBE_REMOVED_UID));
 }
 

@@ -28,6 +28,8 @@ void kube_removed_fini(struct kube_removed *r);
 /* For a caller that reads the Secret itself while the cache is not loaded. NULL: there is none.
  * KVS_E_NOMEM. */
 KVS_MUST_USE int kube_removed_set(struct kube_removed *r, const struct kube_item *secret);
+/* True for the user of a kubelet or kube-proxy. `user` may be NULL. */
+bool kube_removed_is_node(const char *user);
 /* False if no list can refuse this certificate. */
 bool kube_removed_may_apply(const char *user, const char *uid);
 /* `user` and `uid` are of a certificate's subject, and may be NULL. KVS_E_PERMISSION if its machine

@@ -244,7 +244,16 @@ static bool component_runs(const void *ctx)
 
 static bool component_is_loaded(const void *ctx)
 {
-    return ((const struct component *)ctx)->loaded;
+    const struct component *c = ctx;
+
+    for (size_t i = 0; c->loaded && !c->stopping && i < kube_resource_count(); i++) {
+        const struct kube_cache *cache = kube_client_cache(c->shared.client, kube_resource_at(i));
+
+        if (cache != NULL && (cache->is_stuck || cache->sealed)) {
+            return false;
+        }
+    }
+    return c->loaded;
 }
 
 static bool component_stays(const void *ctx)

@@ -75,6 +75,7 @@ struct kube_cache {
     bool loaded;
     bool sealed;   /* whoever feeds cannot decrypt an object: it is not loaded until it can */
     bool unserved; /* the API server has the resource turned off: it counts as loaded and empty */
+    bool is_stuck; /* the API server fails to list it, so it is incomplete or out of date */
     uint64_t generation; /* counts loads: an older watch has expired */
     struct list watches; /* struct kube_cache_watch.node */
     struct list waiters; /* struct kube_cache_wait.node, by revision */

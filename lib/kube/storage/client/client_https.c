@@ -123,6 +123,7 @@ static void follow_loaded(void *ctx, uint64_t revision)
     struct https_follow *f = ctx;
 
     kube_cache_loaded(f->cache, revision);
+    f->cache->is_stuck = false;
     if (f->loaded) {
         return;
     }
@@ -144,6 +145,25 @@ static void follow_unserved(void *ctx)
     kube_cache_reset(f->cache);
     f->cache->unserved = true;
     follow_loaded(f, 1);
+}
+
+/* Only controllers that name these resources read them, so all others can work without them. */
+static bool is_dispensable(enum kube_resource_id id)
+{
+    return id == KUBE_RES_SECRET || id == KUBE_RES_CONFIG_MAP || id == KUBE_RES_LEASE;
+}
+
+static void follow_list_failed(void *ctx)
+{
+    struct https_follow *f = ctx;
+
+    if (!is_dispensable(f->cache->resource->id)) {
+        f->cache->is_stuck = true;
+    } else if (!f->cache->unserved) {
+        log_warn(f->client->log, "cannot list a resource; features that need it are suspended",
+                 LOG_STR("resource", f->cache->resource->plural));
+        follow_unserved(f);
+    }
 }
 
 static int follow_changed(void *ctx, const struct kube_reflect_object *o)
@@ -191,6 +211,7 @@ static const struct kube_reflect_ops follow_ops = {
     .deleted = follow_deleted,
     .progress = follow_progress,
     .unserved = follow_unserved,
+    .list_failed = follow_list_failed,
     .is_undefined = follow_is_undefined,
     .wake = follow_wake,
 };

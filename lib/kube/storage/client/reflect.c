@@ -299,13 +299,6 @@ static bool reflect_is_unserved(const struct kube_reflect *r)
            r->resource->custom == NULL && r->resource->group[0] != '\0';
 }
 
-/* One Secret whose key is missing fails the whole list, and most work does not need Secrets. */
-static bool reflect_is_unreadable(const struct kube_reflect *r)
-{
-    return r->state == REFLECT_LISTING && r->request.code == 500 && r->ops->unserved != NULL &&
-           r->resource->id == KUBE_RES_SECRET;
-}
-
 static void reflect_on_unserved(struct kube_reflect *r)
 {
     if (!r->unserved) {
@@ -412,8 +405,12 @@ static void reflect_on_done(struct rpc_client_call *call,
         reflect_start(r);
         return;
     }
-    if (reflect_is_unserved(r) || reflect_is_unreadable(r)) {
+    if (reflect_is_unserved(r)) {
         reflect_on_unserved(r);
+    }
+    if (r->state == REFLECT_LISTING && r->request.code == 500 && r->ops->list_failed != NULL) {
+        r->ops->list_failed(r->ctx);
+        r->ops->wake(r->ctx);
     }
     if (status != RPC_OK) {
         log_info(r->log, "no response from the API server",

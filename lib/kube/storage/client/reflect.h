@@ -35,9 +35,11 @@ struct kube_reflect_ops {
     int (*changed)(void *ctx, const struct kube_reflect_object *o);
     int (*deleted)(void *ctx, const struct kube_reflect_object *o); /* its last state */
     void (*progress)(void *ctx, uint64_t revision); /* nothing else happened up to there */
-    /* The server does not have this built-in resource, or cannot list Secrets. It is asked again
-     * now and then. Optional. */
+    /* The server does not have this built-in resource. It is asked again now and then. Optional. */
     void (*unserved)(void *ctx);
+    /* The server has answered a list with status 500, as it does for as long as it cannot decrypt
+     * one of the objects. It is asked again. Optional. */
+    void (*list_failed)(void *ctx);
     /* True while the resource is known not to exist, so that no request is repeated. Optional. */
     bool (*is_undefined)(void *ctx);
     void (*wake)(void *ctx); /* after one or more of the above */
