@@ -182,10 +182,12 @@ static int settle_config(struct cluster *c, struct kvs_error *error)
                              fixed[i][1]);
         }
     }
-    if (text_is(json_str(changes, "shim"), "keelson") && cluster_shim(c->bin, changes) == NULL) {
-        return error_set(error, KVS_E_INVALID, PLAN_SHIM_NEEDS);
-    }
     c->saved.config = cluster_changed_config(c);
+    if (text_is(json_str(c->saved.config, "shim"), "keelson") &&
+        cluster_shim(c->bin, c->saved.config) == NULL) {
+        return error_set(error, KVS_E_INVALID,
+                         PLAN_SHIM_NEEDS "; or give --config a file with shim: containerd");
+    }
     return settle_ranges(c, error);
 }
 
