@@ -187,6 +187,10 @@ static void runc_has_listed(struct child *child, unsigned status, const char *ou
     while ((pid = yyjson_arr_iter_next(&iter)) != NULL) {
         put_process(p->container, yyjson_get_uint(pid), &reply);
     }
+    /* A containerd that starts deletes a task without processes, and with it the exit status. */
+    if (doc != NULL && reply.len == 0 && p->pid > 0) {
+        put_process(p->container, (uint64_t)p->pid, &reply);
+    }
     if (doc != NULL) {
         process_reply(p, &reply);
     } else if (p != NULL) {

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 
@@ -104,6 +105,18 @@ static bool is_served(const char *path)
     return is;
 }
 
+/* Held from the test of a socket until it is removed or listens. Otherwise two starts for one group
+ * could remove each other's socket. -1 with errno. */
+static int lock_sockets(void)
+{
+    int fd = open(SOCKETS, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    if (fd >= 0 && flock(fd, LOCK_EX) != 0) {
+        files_close(&fd);
+    }
+    return fd;
+}
+
 /* --- start ------------------------------------------------------------------------------------ */
 
 /* The log is a FIFO that containerd reads while it runs. Its lines are dropped when that is full.
@@ -186,6 +199,27 @@ static void find_socket(const struct arguments *a, char ret_path[SOCKET_BYTES])
     kvs_free(config.group);
 }
 
+/* -1 if another start was faster. */
+static int claim_socket(const char *socket)
+{
+    int listener = -1;
+    int lock;
+
+    (void)file_make_dirs("/run/containerd", 0711);
+    (void)file_make_dirs(SOCKETS, 0700);
+    if ((lock = lock_sockets()) < 0) {
+        err(1, "cannot lock " SOCKETS);
+    }
+    if (!is_served(socket)) {
+        (void)unlink(socket);
+        if ((listener = link_listen(socket)) < 0) {
+            err(1, "%s", socket);
+        }
+    }
+    files_close(&lock);
+    return listener;
+}
+
 static void start_shim(const struct arguments *a, const char *socket)
 {
     int listener;
@@ -196,11 +230,8 @@ static void start_shim(const struct arguments *a, const char *socket)
     if (!raise_oom_score()) {
         err(1, "cannot set the OOM score");
     }
-    (void)file_make_dirs("/run/containerd", 0711);
-    (void)file_make_dirs(SOCKETS, 0700);
-    (void)unlink(socket);
-    if ((listener = link_listen(socket)) < 0) {
-        err(1, "%s", socket);
+    if ((listener = claim_socket(socket)) < 0) {
+        return;
     }
     if ((pid = fork()) < 0) {
         (void)unlink(socket);
@@ -250,10 +281,21 @@ static bool await_child(void)
     return !child_runs(&awaited.child) && awaited.status == 0;
 }
 
+static void remove_stale_socket(const struct arguments *a)
+{
+    char socket[SOCKET_BYTES];
+    int lock = lock_sockets();
+
+    socket_path(a, a->id, socket);
+    if (lock >= 0 && !is_served(socket)) {
+        (void)unlink(socket);
+    }
+    files_close(&lock);
+}
+
 static void delete (const struct arguments *a)
 {
     char *bundle = path_absolute(a->bundle[0] != '\0' ? a->bundle : ".");
-    char socket[SOCKET_BYTES];
     struct timespec now;
     struct runc runc;
     BUF(reply);
@@ -274,10 +316,7 @@ static void delete (const struct arguments *a)
     if (!await_child()) {
         warnx("%.*s", PRINT_VIEW(buf_view(&awaited.output)));
     }
-    socket_path(a, a->id, socket);
-    if (!is_served(socket)) {
-        (void)unlink(socket);
-    }
+    remove_stale_socket(a);
     (void)clock_gettime(CLOCK_REALTIME, &now);
     wire_put_number(&reply, 1, files_number(files_read(bundle, RUNC_INIT_FILES ".pid", &text), ""));
     wire_put_number(&reply, 2, KILLED_STATUS);

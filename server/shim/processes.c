@@ -63,7 +63,13 @@ struct container *container_find(struct kvs_view id)
     return NULL;
 }
 
-/* An exec's files are named by a number, so its ID never becomes part of a path. */
+static bool is_generated_id(const char *id)
+{
+    return strspn(id, "0123456789abcdef") == ID_DIGITS && id[ID_DIGITS] == '\0';
+}
+
+/* The kubelet finds an exec's process by the file ID.pid, as containerd's shim names it. An ID that
+ * a user has chosen never becomes part of a path. */
 struct process *process_new(struct container *c,
                             struct kvs_view id,
                             const struct kvs_view paths[STREAM_COUNT],
@@ -75,6 +81,8 @@ struct process *process_new(struct container *c,
         .container = c, .id = wire_text(id), .stem = RUNC_INIT_FILES, .state = PROCESS_CREATED};
     if (c->init == NULL) {
         c->init = p;
+    } else if (is_generated_id(p->id)) {
+        memcpy(p->stem, p->id, sizeof p->stem);
     } else {
         (void)snprintf(p->stem, sizeof p->stem, "exec-%u", ++n_execs);
     }

@@ -21,7 +21,7 @@
 /* containerd.v1.types.Status. */
 enum process_state { PROCESS_CREATED = 1, PROCESS_RUNNING, PROCESS_STOPPED, PROCESS_PAUSED };
 
-enum { STEM_BYTES = 24, KILLED_STATUS = 137 };
+enum { ID_DIGITS = 64, STEM_BYTES = ID_DIGITS + 1, KILLED_STATUS = 137 };
 
 struct process {
     struct list node; /* in its container */

@@ -1,6 +1,8 @@
 """A shim that is stopped or killed affects only its own pod."""
 import contextlib
 import json
+import os
+import signal
 
 from cases_metrics import scrape
 from cases_volumes import EMPTY, SLEEP, at
@@ -94,3 +96,20 @@ def case_eviction_without_shim(s):
         equal(s.wait_phase("one", "Failed")["reason"], "Evicted")
     finally:
         s.cluster.configure_kubelet(systemReserved=None)
+
+
+@alone
+def case_exit_while_containerd_is_down(s):
+    """containerd is stopped before the container exits, and killed afterwards."""
+    if "KEELSON_SHIM" not in os.environ:
+        raise Skip("containerd forgets the exit status if its own shim has it")
+    s.pod("p", container("until [ -e /tmp/go ]; do sleep 0.1; done; exit 9"), nodeName=s.cluster.nodes[0],
+          restartPolicy="Never")
+    s.wait_ready("p")
+    name = s.container_status("p")["containerID"].split("//")[1]
+    pid = s.cluster.on_node(f"cat /run/containerd/io.containerd.runtime.v2.task/k8s.io/{name}/init.pid")
+    s.cluster.on_node("kill -STOP $(cut -d' ' -f1 /run/keelson/state/containerd.pid); "
+                      f"touch /proc/{pid}/root/tmp/go; while [ -e /proc/{pid} ]; do sleep 0.1; done")
+    s.cluster.restart("containerd", signal.SIGKILL)
+    s.wait_phase("p", "Failed")
+    equal(s.container_status("p")["state"]["terminated"]["exitCode"], 9)

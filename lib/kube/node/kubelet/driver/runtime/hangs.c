@@ -16,12 +16,13 @@ struct question {
 
 static void report(struct pod *p)
 {
-    char text[400];
+    char text[512];
 
     (void)snprintf(text, sizeof text,
                    "The container runtime has not answered for this pod within %d s. The shim of "
-                   "its sandbox %.128s may be stopped or stuck. If that process is killed, the "
-                   "pod's containers end, and its restartPolicy applies.",
+                   "its sandbox %.128s may be stopped or stuck; `pgrep -f` with that ID finds it. "
+                   "If that process is killed, the pod's containers end, and its restartPolicy "
+                   "applies.",
                    PATIENCE_S, cri_text(p->worker->sandbox_id));
     pod_event(p, KUBELET_WHOLE_POD, true, "ShimNotResponding", text);
 }

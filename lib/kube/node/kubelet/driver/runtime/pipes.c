@@ -22,7 +22,8 @@ enum { OUTPUT, ERRORS, OUTPUT_COUNT };
 enum {
     SETTLE_MS = 5,
     DRAIN_MS = 25,
-    PAUSE_MS = 3000, /* input then resumes, in case the command was another call's */
+    START_MS = 30000, /* a command's output is not held any longer without a pid file */
+    PAUSE_MS = 3000,  /* input then resumes, in case the command was another call's */
 };
 
 /* A directory of pipes, and the process that uses them. */
@@ -34,6 +35,7 @@ struct command {
     int held[OUTPUT_COUNT];     /* -1: not open */
     struct loop_ready *process; /* until the process exits */
     struct loop_ready *input;   /* after it has exited */
+    struct loop_timer start;    /* until the process is found */
     struct loop_timer settle;
     uint64_t received_bytes; /* at the last check */
     bool drained;            /* input was discarded since the last check */
@@ -69,6 +71,7 @@ static void command_let_go(struct command *c)
 static void command_free(struct command *c)
 {
     command_let_go(c);
+    loop_timer_stop(&c->start);
     list_remove(&c->node);
     loop_ready_close(c->process);
     loop_ready_close(c->input);
@@ -217,6 +220,7 @@ static void command_find_process(struct command *c)
     if (pid == 0) {
         return;
     }
+    loop_timer_stop(&c->start);
     fd = (int)syscall(SYS_pidfd_open, pid, 0);
     if (fd >= 0 && !is_of_container(pid, noted_process(c->pipes, "init"))) {
         (void)close(fd);
@@ -266,6 +270,11 @@ static bool command_has_input(const struct command *c)
     return access(path, F_OK) == 0;
 }
 
+static void command_give_up(struct loop_timer *t)
+{
+    command_free(container_of(t, struct command, start));
+}
+
 static void command_new(struct pipes *p, const char *name)
 {
     struct command *c = kvs_calloc(1, sizeof *c);
@@ -279,6 +288,8 @@ static void command_new(struct pipes *p, const char *name)
         kvs_free(c);
         return;
     }
+    loop_timer_init(p->kubelet->loop, &c->start, command_give_up);
+    loop_timer_start(&c->start, START_MS);
     list_push_back(&p->commands, &c->node);
 }
 
@@ -358,7 +369,9 @@ struct pipes *pipes_guard(struct kubelet *k,
     (void)path_format(p->task, sizeof p->task, "%s/../io.containerd.runtime.v2.task/k8s.io/%s",
                       state, container);
     p->io_watch = inotify_add_watch(fd, p->io, IN_CREATE);
-    if (p->io_watch < 0 || inotify_add_watch(fd, p->task, IN_CLOSE_WRITE | IN_MOVED_TO) < 0) {
+    /* With a shim that writes no pid files, the end of a command would never be seen. */
+    if (p->io_watch < 0 || noted_process(p, "init") == 0 ||
+        inotify_add_watch(fd, p->task, IN_CLOSE_WRITE | IN_MOVED_TO) < 0) {
         pipes_release(p);
         return NULL;
     }
