@@ -239,10 +239,10 @@ int cpus_open(struct kubelet *k, struct kvs_error *error)
 {
     bool is_static = strcmp(k->settings.cpu_policy, "static") == 0;
     struct cpus *m;
-    int err;
+    int err = is_static ? 0 : cpus_discard(k, error);
 
-    if (!is_static && k->settings.reserved_cpus[0] == '\0') {
-        return 0;
+    if (err != 0 || (!is_static && k->settings.reserved_cpus[0] == '\0')) {
+        return err;
     }
     k->cpus = m = kvs_calloc(1, sizeof *m);
     m->kubelet = k;

@@ -66,5 +66,6 @@ struct kubelet_cpus cpus_shared(const struct cpus *m);
 /* Errors as cpus_open. */
 KVS_MUST_USE int cpus_load(struct cpus *m, struct kvs_error *error);
 KVS_MUST_USE int cpus_store(const struct cpus *m, struct kvs_error *error);
+KVS_MUST_USE int cpus_discard(const struct kubelet *k, struct kvs_error *error);
 
 #endif

@@ -105,3 +105,8 @@ int cpus_store(const struct cpus *m, struct kvs_error *error)
     }
     return state_file_store(m->kubelet, STATE_FILE, &e, state, error);
 }
+
+int cpus_discard(const struct kubelet *k, struct kvs_error *error)
+{
+    return state_file_remove(k, STATE_FILE, error);
+}

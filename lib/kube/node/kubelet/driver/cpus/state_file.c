@@ -76,3 +76,11 @@ int state_file_store(const struct kubelet *k,
     }
     return err;
 }
+
+int state_file_remove(const struct kubelet *k, const char *name, struct kvs_error *error)
+{
+    char path[PATH_BYTES];
+
+    (void)path_format(path, sizeof path, "%s/%s", k->options.root_dir, name);
+    return unlink(path) == 0 || errno == ENOENT ? 0 : folder_fail(error, path);
+}

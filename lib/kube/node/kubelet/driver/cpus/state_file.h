@@ -24,4 +24,9 @@ KVS_MUST_USE int state_file_store(const struct kubelet *k,
                                   yyjson_mut_val *state,
                                   struct kvs_error *error);
 
+/* For a manager that is off. Its file would go stale, and Kubernetes' kubelet does not start with
+ * that of another policy. KVS_E_IO sets `error`. */
+KVS_MUST_USE int
+state_file_remove(const struct kubelet *k, const char *name, struct kvs_error *error);
+
 #endif

@@ -104,7 +104,7 @@ int memory_open(struct kubelet *k, struct kvs_error *error)
     int err = 0;
 
     if (!k->settings.placement.pins_memory) {
-        return 0;
+        return memory_discard(k, error);
     }
     k->memory = m = kvs_calloc(1, sizeof *m);
     m->kubelet = k;

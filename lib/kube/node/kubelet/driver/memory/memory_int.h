@@ -36,5 +36,6 @@ memory_find(const struct memory *m, const char *uid, const char *container);
 /* Errors as memory_open. */
 KVS_MUST_USE int memory_load(struct memory *m, struct kvs_error *error);
 KVS_MUST_USE int memory_store(const struct memory *m, struct kvs_error *error);
+KVS_MUST_USE int memory_discard(const struct kubelet *k, struct kvs_error *error);
 
 #endif

@@ -120,3 +120,8 @@ int memory_store(const struct memory *m, struct kvs_error *error)
     }
     return state_file_store(m->kubelet, STATE_FILE, &e, state, error);
 }
+
+int memory_discard(const struct kubelet *k, struct kvs_error *error)
+{
+    return state_file_remove(k, STATE_FILE, error);
+}
