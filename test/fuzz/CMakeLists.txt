@@ -76,6 +76,7 @@ if(KVS_FUZZ)
   target_link_libraries(fuzz_image_name PRIVATE kvs_kube_kubelet kvs_kube_kinds)
   target_sources(fuzz_kine PRIVATE ${cluster}/migrate/kine.c ${cluster}/script/scratch.c)
   target_link_libraries(fuzz_kine PRIVATE PkgConfig::SQLITE)
+  target_sources(fuzz_mentions PRIVATE ${PROJECT_SOURCE_DIR}/lib/preview_engine/checks/mentions.c)
   target_link_libraries(fuzz_salvage PRIVATE kvs_node)
   # The inputs of these two name files and programs, so the targets replace what would open or run them.
   target_sources(fuzz_kubeconfig PRIVATE ${PROJECT_SOURCE_DIR}/lib/kube/storage/client/kubeconfig.c ${cluster}/local/kubeconfig.c

@@ -1,38 +1,17 @@
 /* Finds the addresses in a workload's variables, arguments and ConfigMaps, which show whom it talks
  * to; and checks those of Services. */
-#include <ctype.h>
-#include <stdlib.h>
-
 #include "kube/object/pod/containers.h"
 #include "preview_engine/checks/dependencies.h"
 #include "preview_engine/checks/survey.h"
 
-#define HOST_CHARACTERS "abcdefghijklmnopqrstuvwxyz0123456789.-"
-
-enum { HOST_BYTES_MAX = 253, LABELS_MAX = 8, PORT_MAX = 65535 };
-
 struct search {
+    struct mention_search of_text;
     struct state *state;
-    const struct workload *workload;
-    mention_fn *fn;
-    void *ctx;
-    bool is_own;
 };
 
-static bool names_a_host(const char *key)
+static bool is_namespace(const struct mention_search *of_text, struct kvs_view name)
 {
-    static const char *const words[] = {"host", "addr", "server", "service", "endpoint", "url"};
-
-    for (size_t i = 0; i < ARRAY_LEN(words); i++) {
-        if (strcasestr(key, words[i]) != NULL) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool is_namespace(const struct search *x, struct kvs_view name)
-{
+    const struct search *x = container_of(of_text, const struct search, of_text);
     BUF(key);
 
     preview_key(&key, STORAGE(NAMESPACE), NO_NAMESPACE, name);
@@ -40,89 +19,19 @@ static bool is_namespace(const struct search *x, struct kvs_view name)
            kube_keymap_get(&x->state->preview->journal, buf_view(&key)) != NULL;
 }
 
-/* SERVICE, [POD.]SERVICE.NAMESPACE[.svc[.DOMAIN]] or POD.SERVICE. False if it is no host name. */
-static bool resolve(const struct search *x, struct mention *m)
-{
-    struct kvs_view labels[LABELS_MAX];
-    const char *at = m->host.data;
-    const char *end = at + m->host.len;
-    size_t n = 0;
-
-    while (at < end && n < LABELS_MAX) {
-        const char *dot = memchr(at, '.', (size_t)(end - at));
-
-        labels[n] = view_between(at, dot != NULL ? dot : end);
-        if (n >= 2 && view_equal_str(labels[n], "svc")) {
-            m->is_certain = true;
-            break;
-        }
-        at += labels[n++].len + 1;
-    }
-    if (n == 0 || labels[n - 1].len == 0 || isdigit(*(const unsigned char *)labels[n - 1].data) ||
-        view_equal_str(m->host, "localhost")) {
-        return false;
-    }
-    if (m->is_certain || ((n == 2 || n == 3) && is_namespace(x, labels[n - 1]))) {
-        m->namespace = labels[n - 1];
-        m->service = labels[n - 2];
-    } else if (n == 1 || (n == 2 && isdigit(((const unsigned char *)labels[0]
-                                                 .data)[labels[0].len - (labels[0].len > 0)]))) {
-        m->namespace = x->workload->namespace;
-        m->service = labels[n - 1];
-    }
-    return true;
-}
-
-/* A word counts as a host if it follows a scheme, has a port, or is all of a fitting variable. */
-static void search_text(const struct search *x, const char *key, const char *text)
-{
-    bool is_file = strchr(text, '\n') != NULL;
-    size_t n_found = 0;
-
-    for (const char *at = text; *(at += strcspn(at, HOST_CHARACTERS)) != '\0';) {
-        const char *start = at;
-        struct kvs_view before = view_between(text, start);
-        const char *end = at += strspn(at, HOST_CHARACTERS);
-        struct mention m = {.host = view_between(start, end), .is_own = x->is_own};
-        bool has_scheme = view_ends_with(before, "://") || view_ends_with(before, "@");
-        bool is_word = (start == text ||
-                        (!isalnum((unsigned char)start[-1]) && strchr("_$({", start[-1]) == NULL &&
-                         (start[-1] != '/' || has_scheme))) &&
-                       !isalpha((unsigned char)*end) &&
-                       (*end == '\0' || strchr("_$({@", *end) == NULL);
-
-        m.port = *end == ':' && isdigit((unsigned char)end[1]) ? strtol(end + 1, NULL, 10) : 0;
-        if (!is_word || m.host.len > HOST_BYTES_MAX || m.port > PORT_MAX ||
-            (*end == ':' && m.port == 0) || !resolve(x, &m) ||
-            !(has_scheme || m.is_certain || (m.port > 0 && strcasestr(key, "image") == NULL) ||
-              (start == text && *end == '\0' && names_a_host(key)))) {
-            continue;
-        }
-        if (m.port == 0 && view_ends_with(before, "http://")) {
-            m.port = 80;
-        } else if (m.port == 0 && view_ends_with(before, "https://")) {
-            m.port = 443;
-        }
-        m.place = is_file ? arena_printf(&x->state->arena, "%s %.*s", key, PRINT_VIEW(m.host))
-                          : arena_printf(&x->state->arena, "%s %zu", key, n_found++);
-        x->fn(x->ctx, &m);
-    }
-}
-
 static void search_config_map(void *ctx, const struct dependency *d)
 {
     const struct search *x = ctx;
-    yyjson_mut_val *object =
-        d->id == KUBE_RES_CONFIG_MAP
-            ? state_get(x->state, STORAGE(CONFIG_MAP), x->workload->namespace, d->name)
-            : NULL;
+    yyjson_mut_val *object = d->id == KUBE_RES_CONFIG_MAP ? state_get(x->state, STORAGE(CONFIG_MAP),
+                                                                      x->of_text.namespace, d->name)
+                                                          : NULL;
 
     JSON_EACH_KEY(key, kube_json_get(object, "data")) {
         yyjson_mut_val *value = yyjson_mut_obj_iter_get_val(key);
 
         if (yyjson_mut_is_str(value) &&
             (d->key.len == 0 || view_equal(d->key, kube_json_str(key)))) {
-            search_text(x, yyjson_mut_get_str(key), yyjson_mut_get_str(value));
+            mention_search(&x->of_text, yyjson_mut_get_str(key), yyjson_mut_get_str(value));
         }
     }
 }
@@ -134,29 +43,38 @@ static void search_words(const struct search *x, yyjson_mut_val *words)
         const char *value = *text == '-' ? strchr(text, '=') : NULL;
 
         if (value != NULL) {
-            search_text(x, arena_strndup(&x->state->arena, text, (size_t)(value - text)),
-                        value + 1);
+            mention_search(&x->of_text,
+                           arena_strndup(&x->state->arena, text, (size_t)(value - text)),
+                           value + 1);
         } else {
-            search_text(x, arena_printf(&x->state->arena, "argument-%zu", JSON_INDEX(word)).data,
-                        text);
+            mention_search(&x->of_text,
+                           arena_printf(&x->state->arena, "argument-%zu", JSON_INDEX(word)).data,
+                           text);
         }
     }
 }
 
 void mention_each(struct state *s, const struct workload *w, mention_fn *fn, void *ctx)
 {
-    struct search x = {s, w, fn, ctx, true};
+    struct search x = {{.arena = &s->arena,
+                        .namespace = w->namespace,
+                        .is_namespace = is_namespace,
+                        .fn = fn,
+                        .ctx = ctx,
+                        .is_own = true},
+                       s};
 
     POD_EACH_CONTAINER(container, w->spec) {
         FIELD_EACH(variable, container, env) {
             if (FIELD_TEXT(variable, name).len > 0 && FIELD_TEXT(variable, value).len > 0) {
-                search_text(&x, FIELD_TEXT(variable, name).data, FIELD_TEXT(variable, value).data);
+                mention_search(&x.of_text, FIELD_TEXT(variable, name).data,
+                               FIELD_TEXT(variable, value).data);
             }
         }
         search_words(&x, FIELD(container, command).json);
         search_words(&x, FIELD(container, args).json);
     }
-    x.is_own = false;
+    x.of_text.is_own = false;
     dependency_each(w->spec, search_config_map, &x);
 }
 

@@ -7,6 +7,7 @@
 #ifndef PREVIEW_ENGINE_CHECKS_SURVEY_H
 #define PREVIEW_ENGINE_CHECKS_SURVEY_H
 
+#include "preview_engine/checks/mentions.h"
 #include "preview_engine/checks/state.h"
 
 #define GATEWAY_API "gateway.networking.k8s.io"
@@ -99,19 +100,6 @@ extern const char *const route_storages[];
 bool hosts_lead_to(struct state *s, yyjson_mut_val *service);
 
 /* --- addresses.c --- */
-
-/* An address in a workload's variables, arguments or ConfigMaps. */
-struct mention {
-    struct kvs_view place; /* where it stands; the same if only the address is edited */
-    struct kvs_view host;
-    int64_t port;              /* 0: unknown */
-    struct kvs_view namespace; /* these two are empty for an address outside the cluster */
-    struct kvs_view service;
-    bool is_certain; /* it can only mean a Service */
-    bool is_own;     /* it stands in the pod's spec, not in a ConfigMap */
-};
-
-typedef void mention_fn(void *ctx, const struct mention *m);
 
 void mention_each(struct state *s, const struct workload *w, mention_fn *fn, void *ctx);
 
