@@ -48,7 +48,7 @@ console/node_modules/.package-lock.json: console/package-lock.json | need-deps-c
 	@cd console && npm ci --include=dev --prefer-offline --loglevel=error
 
 docs: ## build the manual's site in build/site; needs mdBook 0.5, or micromamba, mamba or conda to install it
-	@tools/peers "$(PEERS)" mdbook
+	@tools/peers "$(PEERS)" mdbook=0.5
 	@PATH="$(abspath $(PEERS))/mdbook0.5/bin:$$PATH" tools/site $(BUILD)/site
 
 console-test: need-deps build console ## run all browser tests of the console, including the slow ones (root)
@@ -229,6 +229,17 @@ damage: need-deps ## corrupt the store's files and backups, and check the result
 node: dev ## run all kubelet tests with real containers (root; slow)
 	@test/node/run --all --bin $(BUILD)/dev/bin
 
+LAST_RELEASE ?= 66b80d87
+EARLIER = $(abspath $(BUILD))/releases/keelson-$(LAST_RELEASE)/dist
+WITH_EARLIER = KEELSON_EARLIER="$(EARLIER)" KEELSON_PREVIOUS="$$(echo "$(EARLIER)"/*/bin)"
+
+earlier-packages: need-deps-packages
+	@tools/earlier-release --packages $(LAST_RELEASE) $(BUILD)/releases/keelson-$(LAST_RELEASE)
+
+pods: dev earlier-packages ## run all cases of test/pods on the containerd that we ship, with its shim and with ours (root; slow)
+	@$(WITH_PEERS) $(WITH_EARLIER) test/pods/run --all --bin $(BUILD)/dev/bin --runtime included
+	@$(WITH_PEERS) $(WITH_EARLIER) KEELSON_SHIM=$(abspath $(BUILD))/dev/bin/containerd-shim-keelson-v1 test/pods/run --all --bin $(BUILD)/dev/bin
+
 crowd: build ## start 100 clusters without containers at once, and ten with; five times, then kill a third (root)
 	@$(WITH_PEERS) PATH="$$PATH:$(abspath $(UPSTREAM))" test/keelson/crowd --bin $(BUILD)/release/bin --rounds 5
 
@@ -241,8 +252,8 @@ tilt: dev ## follow the manual's example for Tilt: an edit must appear behind an
 node-kills: dev ## run a node under rollouts, kills and outages (root; slow)
 	@test/node/faults --bin $(BUILD)/dev/bin
 
-vm: build ## run the node tests in a virtual machine with systemd, cgroup v2 and AppArmor (root; slow without KVM)
-	@test/node/vm --bin $(BUILD)/release/bin
+vm: build earlier-packages ## run the node tests in a virtual machine with systemd, cgroup v2 and AppArmor (root; slow without KVM)
+	@$(WITH_PEERS) $(WITH_EARLIER) test/node/vm --bin $(BUILD)/release/bin
 
 ipvs: build ## test kube-proxy's ipvs mode in a virtual machine with Debian's kernel (slow without KVM)
 	@test/proxy/ipvs --apiserver $(CURDIR)/$(BUILD)/bin/kube-apiserver --proxy $(CURDIR)/$(BUILD)/bin/kube-proxy
@@ -271,7 +282,7 @@ peers: ## install Kubernetes 1.32.3 and 1.34.3, etcd 3.5 and other programs for 
 compare: build ## compare our programs with Kubernetes', from make peers or in KUBERNETES, UPSTREAM and LATEST (root; slow)
 	@test/peers/run $(BUILD)/bin "$(KUBERNETES)"
 	@test/peers/run $(BUILD)/bin "$(UPSTREAM)"
-	@test/peers/run $(BUILD)/bin "$(LATEST)"
+	@$(if $(wildcard $(LATEST))$(filter-out file,$(origin LATEST)),test/peers/run $(BUILD)/bin "$(LATEST)")
 
 kubeadm: build ## test kubeadm init and join with our programs; needs LATEST, UPSTREAM or make peers (root)
 	@test/mixed/init --bin $(BUILD)/bin --upstream "$(REFERENCE)"
@@ -305,7 +316,7 @@ ROUNDS ?= 3
 
 BENCH_REAL = $$(test ! -x "$(UPSTREAM)/kube-apiserver" || echo --real "$(UPSTREAM)")
 bench: shipped ## benchmark the store against etcd 3.5, then the control plane and a node against Kubernetes 1.34; ROUNDS (3)
-	@test -x "$(UPSTREAM)/kube-apiserver" || tools/peers "$(PEERS)" || echo "bench: Kubernetes is missing and will not be compared"
+	@test -x "$(UPSTREAM)/kube-apiserver" || tools/peers "$(PEERS)" || echo "skipped: the comparison with Kubernetes, which is missing"
 	@tools/etcd-3.5 $(BUILD)/etcd-3.5
 	@bench/run --etcd $(BUILD)/etcd-3.5/etcd --rounds $(ROUNDS) $(BUILD)/bin
 	@bench/run --etcd $(BUILD)/etcd-3.5/etcd --rounds $(ROUNDS) secure $(BUILD)/bin
@@ -317,8 +328,6 @@ bench: shipped ## benchmark the store against etcd 3.5, then the control plane a
 	@bench/schedule --rounds $(ROUNDS) --etcd $(BUILD)/etcd-3.5/etcd $(BENCH_REAL) $(BUILD)/bin
 	@bench/controllers --rounds $(ROUNDS) --etcd $(BUILD)/etcd-3.5/etcd $(BENCH_REAL) $(BUILD)/bin
 	@bench/node --rounds $(ROUNDS) $(BENCH_REAL) $(BUILD)/bin || [ $$? = 77 ] # skipped without root or containerd
-
-LAST_RELEASE ?= 66b80d87
 
 instructions: build need-deps ## check that the main requests take no more instructions than in LAST_RELEASE (66b80d87)
 	@tools/earlier-release --servers $(LAST_RELEASE) $(BUILD)/releases/keelson-$(LAST_RELEASE)
@@ -437,8 +446,8 @@ cross-test: cross console ## run the unit tests and a cluster of the arm64 build
 	@ninja -C $(BUILD)/cross -j $(JOBS) $$(ninja -C $(BUILD)/cross -t targets all | sed -n 's,^\(test/test_[a-z0-9_]*\):.*,\1,p')
 	@test/install/emulated $(BUILD)/cross $(BUILD)/sysroot-$(FOREIGN) -j $(JOBS)
 
-dist-test: need-deps ## install what make dist built on fresh Debian 11, 12 and 13 machines, and run pods; ONLY="archive 11" (root)
-	@test/install/dist $(BUILD)/dist $(ONLY)
+dist-test: need-deps earlier-packages ## install what make dist built on fresh Debian 11, 12 and 13 machines, and run pods; ONLY="archive 11" (root)
+	@$(WITH_EARLIER) test/install/dist $(BUILD)/dist $(ONLY)
 
 # Debian 12's Docker cannot start a privileged container on a machine whose root lacks a capability, so Debian 13's is unpacked.
 WITH_DOCKER = PATH="$(abspath $(BUILD))/docker/usr/sbin:$(abspath $(BUILD))/docker/usr/bin:$$PATH"
@@ -480,6 +489,7 @@ cluster: cluster-packages ## take four installed machines through faults, upgrad
 	@PEERS="$(PEERS)" test/cluster/run --dist $(DIST) $(PHASES)
 
 situations: cluster-packages ## install clusters behind firewalls, NAT and VPNs, and break them on purpose; ONLY (all) (root; slow)
+	@tools/peers "$(PEERS)" age seaweedfs
 	@PEERS="$(PEERS)" test/cluster/situations --jobs $(JOBS) $(DIST) $(ONLY)
 
 ecosystem: ## run other projects' add-ons on installed clusters: make ecosystem PROGRAMS=FOLDER; ONLY (all) (root; slow)

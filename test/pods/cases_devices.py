@@ -228,7 +228,7 @@ def case_plugin_returns_after_kubelet(s):
 
 @alone
 def case_devices_pass_between_kubelets(s):
-    theirs = kubernetes_kubelet(find(s, "KEELSON_UPSTREAM", "kubelet"))
+    theirs = kubernetes_kubelet(find(s, "KEELSON_UPSTREAM"))
     with Plugin(s, "a", "b-1") as plugin:
         try:
             keeps_devices(s, plugin, [lambda: use_kubelet(s, NODE, theirs), lambda: use_kubelet(s, NODE, None)])
@@ -240,7 +240,7 @@ def case_devices_pass_between_kubelets(s):
 def static_policy(s, **more):
     """All CPUs but one are reserved, in part, so that the DNS pod still fits. Yields the reserved ones and the other."""
     def configure(**settings):
-        for node in range(s.cluster.machines):
+        for node in range(s.cluster.machines if s.is_upstream else 0):
             s.cluster.on_node("rm -f /var/lib/kubelet/cpu_manager_state", node)  # Kubernetes' kubelet requires it
         s.cluster.configure_kubelet(**settings)
 
@@ -294,7 +294,7 @@ def case_exclusive_cpus(s):
 
 @alone
 def case_cpus_pass_between_kubelets(s):
-    theirs = kubernetes_kubelet(find(s, "KEELSON_UPSTREAM", "kubelet"))
+    theirs = kubernetes_kubelet(find(s, "KEELSON_UPSTREAM"))
     with static_policy(s) as (reserved, free):
         pinned_pod(s)
         try:
@@ -304,3 +304,8 @@ def case_cpus_pass_between_kubelets(s):
                 equal(listed(s, "own"), {"c": {"cpus": [str(free)]}})
         finally:
             use_kubelet(s, NODE, None)
+    try:
+        use_kubelet(s, NODE, theirs)  # it would not start beside the state of the static policy
+        s.output("without-policy", container("true"), nodeName=s.cluster.nodes[NODE])
+    finally:
+        use_kubelet(s, NODE, None)

@@ -1,9 +1,8 @@
 """The same pods under our kubelet and under Kubernetes' own: the settings of their cgroups, and their figures."""
 import json
-import os
 import re
 
-from cases_takeover import kubernetes_kubelet, use_kubelet
+from cases_takeover import find, kubernetes_kubelet, use_kubelet
 from cases_volumes import EMPTY, SLEEP, at, pod_files
 from harness import cgroups
 from space import Skip, alone, container, equal
@@ -110,9 +109,9 @@ def unlisted(ours, theirs):
 
 @alone
 def case_cgroups_and_figures(s):
-    program = f"{os.environ.get('KEELSON_UPSTREAM', os.environ.get('PEERS', '/none') + '/k134/bin')}/kubelet"
-    if s.is_upstream or len(s.cluster.nodes) < 2 or not os.access(program, os.X_OK):
-        raise Skip("needs two nodes, our kubelet, and that of `make peers` or in $KEELSON_UPSTREAM")
+    program = find(s, "KEELSON_UPSTREAM")
+    if len(s.cluster.nodes) < 2:
+        raise Skip("needs two nodes")
     pods = [[f"{name}-{node}" for name in ("guaranteed", "burstable", "left")] for node in (0, 1)]
     last = {}
 

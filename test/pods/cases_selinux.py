@@ -5,7 +5,7 @@ import subprocess
 import sys
 
 import cases_flex
-from cases_takeover import find, use_kubelet
+from cases_takeover import previous_kubelet, use_kubelet
 from cases_volumes import EMPTY, SLEEP, at, claim, claim_of_class
 from space import Skip, alone, container, equal
 
@@ -161,7 +161,7 @@ def case_disks(s):
 @alone
 def case_upgrade(s):
     need_selinux(s)
-    use_kubelet(s, 0, find(s, "KEELSON_PREVIOUS", "kubelet"))
+    use_kubelet(s, 0, previous_kubelet(s))
     try:
         start(s, "p", [EMPTY], **with_level(ONE))
         s.wait_ready("p")

@@ -75,22 +75,29 @@ def take_over(s, program, hand_back):
     equal(run(f"cat {top}/local/key {top}/local/part/key {top}/host/key"), "local\npart\nhost\n")
 
 
-def find(s, variable, path):
-    program = os.path.abspath(f"{os.environ.get(variable, '/none')}/{path}")
+def find(s, variable):
+    """The kubelet in the folder that the variable names. Kubernetes' is otherwise that of `make peers`."""
+    usual = f"{os.environ.get('PEERS', '/none')}/k134/bin" if variable == "KEELSON_UPSTREAM" else "/none"
+    program = os.path.abspath(f"{os.environ.get(variable, usual)}/kubelet")
     if s.is_upstream or not os.access(program, os.X_OK):
-        raise Skip(f"needs our kubelet and ${variable}/{path}")
+        raise Skip(f"needs our kubelet and ${variable}/kubelet")
     return program
+
+
+def previous_kubelet(s):
+    """A packaged program finds its library by its own path, so it cannot be mounted over ours."""
+    return script(f'#!/bin/sh\nexec {find(s, "KEELSON_PREVIOUS")} "$@"\n')
 
 
 @alone
 def case_from_kubernetes(s):
-    take_over(s, kubernetes_kubelet(find(s, "KEELSON_UPSTREAM", "kubelet")), hand_back=True)
+    take_over(s, kubernetes_kubelet(find(s, "KEELSON_UPSTREAM")), hand_back=True)
 
 
 @alone
 def case_static_pod_from_kubernetes(s):
     node, manifests = len(s.cluster.nodes) - 1, tempfile.mkdtemp()
-    theirs = kubernetes_kubelet(find(s, "KEELSON_UPSTREAM", "kubelet"), manifests)
+    theirs = kubernetes_kubelet(find(s, "KEELSON_UPSTREAM"), manifests)
     copy = shutil.copy(f"{s.cluster.bindir}/kubelet", tempfile.mkdtemp())
     ours = script(f'#!/bin/sh\nexec {copy} "$@" --pod-manifest-path={manifests}\n')
     pod = f"p-{s.cluster.nodes[node]}"
@@ -117,4 +124,4 @@ def case_static_pod_from_kubernetes(s):
 
 @alone
 def case_from_previous_release(s):
-    take_over(s, find(s, "KEELSON_PREVIOUS", "kubelet"), hand_back=False)
+    take_over(s, previous_kubelet(s), hand_back=False)

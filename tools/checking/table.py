@@ -56,6 +56,7 @@ NIGHTLY = (
     Check("million", "million", 10, "test/migrate"),
     Check("imports", "imports", 5, "test/migrate"),
     Check("node", "node", 5, "test/node"),
+    Check("pods", "pods", 30, "test/pods"),
     Check("node-kills", "node-kills", 15, "test/node"),
     Check("crowd", "crowd", 8, "test/keelson"),
     Check("postgres", "postgres", 3, "test/pods"),
@@ -111,4 +112,4 @@ SETS = {"ci": ALWAYS + SLOW, "postponed": SLOW, "nightly": SLOW + NIGHTLY, "rele
 
 # These check nothing, or they run checks of this table in another way.
 OTHER_TARGETS = ("help", "help-all", "run", "run-store", "build", "shipped", "install", "install-library", "clean", "deps",
-                 "format", "reference", "unit", "test-all", "tsan", "peers", "ci", "postponed", "nightly", "release-check")
+                 "format", "reference", "unit", "test-all", "earlier-packages", "tsan", "peers", "ci", "postponed", "nightly", "release-check")
