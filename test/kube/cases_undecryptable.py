@@ -97,8 +97,8 @@ def case_lost_key_of_a_config_map_stops_only_its_controllers(server):
 
 
 def case_lost_key_of_a_lease_silences_no_node(server):
-    with manager_that_loses(server, "leases.coordination.k8s.io", LEASES, {"metadata": {"name": "lost"}}):
-        wait_for_log(server, MANAGER, '"resource":"leases","code":500')
+    with manager_that_loses(server, "leases.coordination.k8s.io", LEASES, {"metadata": {"name": "lost"}}) as is_ready:
+        server.until(lambda: not is_ready(), "a manager that is not ready")
         server.create("/api/v1/nodes", {"metadata": {"name": "n"}, "status": {"conditions": [{"type": "Ready", "status": "True"}]}})
         # The Job's deadline covers the nodes' grace period and two of the controller's passes, on the manager's own clock.
         job = "/apis/batch/v1/namespaces/default/jobs"

@@ -140,8 +140,10 @@ static void election_lead(struct control_election *e)
 
 static void election_caught_up(struct kube_cache_wait *wait)
 {
-    struct control_election *e = container_of(wait, struct election_wait, wait)->election;
+    struct election_wait *w = container_of(wait, struct election_wait, wait);
+    struct control_election *e = w->election;
 
+    w->election = NULL;
     kvs_assert(e->n_behind > 0);
     if (--e->n_behind == 0) {
         election_lead(e);
@@ -174,10 +176,28 @@ static bool election_catch_up(struct control_election *e)
     return true;
 }
 
+/* A cache that the client has given up since the win would never catch up. */
+static void election_skip_unserved(struct control_election *e)
+{
+    for (size_t i = 0; e->n_behind > 0 && i < kube_resource_count(); i++) {
+        if (e->waits[i].election != NULL &&
+            kube_client_cache(e->options.client, kube_resource_at(i))->unserved) {
+            bool is_last = e->n_behind == 1;
+
+            kube_cache_wait_cancel(&e->waits[i].wait);
+            election_caught_up(&e->waits[i].wait);
+            if (is_last) {
+                return; /* `lead` may have closed `e` */
+            }
+        }
+    }
+}
+
 static void election_win(struct control_election *e)
 {
     e->renewed_ns = e->asked_ns;
     if (e->leading) {
+        election_skip_unserved(e);
         return;
     }
     election_forget_waits(e);

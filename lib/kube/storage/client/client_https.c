@@ -150,7 +150,7 @@ static void follow_unserved(void *ctx)
 /* Only controllers that name these resources read them, so all others can work without them. */
 static bool is_dispensable(enum kube_resource_id id)
 {
-    return id == KUBE_RES_SECRET || id == KUBE_RES_CONFIG_MAP || id == KUBE_RES_LEASE;
+    return id == KUBE_RES_SECRET || id == KUBE_RES_CONFIG_MAP;
 }
 
 static void follow_list_failed(void *ctx)

@@ -409,6 +409,7 @@ static void reflect_on_done(struct rpc_client_call *call,
         reflect_on_unserved(r);
     }
     if (r->state == REFLECT_LISTING && r->request.code == 500 && r->ops->list_failed != NULL) {
+        r->unserved = false; /* a later 404 is news again */
         r->ops->list_failed(r->ctx);
         r->ops->wake(r->ctx);
     }

@@ -129,7 +129,9 @@ struct node_health *node_health_look(struct control_sync *s,
 {
     struct node_health *health = node_health_find(h, node->name);
     const struct kube_item *lease = control_item(s->control, "leases", lease_namespace, node->name);
-    uint64_t epoch = outage_epoch(s, &h->outage);
+    /* While the leases cannot be listed, a node's silence says as little as during an outage. */
+    uint64_t epoch =
+        control_cache(s->control, "leases")->is_stuck ? 0 : outage_epoch(s, &h->outage);
     bool is_alive = false;
 
     if (health != NULL && !view_equal(node_health_uid(health), node->uid)) {
