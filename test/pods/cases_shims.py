@@ -69,6 +69,8 @@ def case_stopped(s):
         equal({pod["podRef"]["name"]: "rootfs" in pod["containers"][0] for pod in summary["pods"]
                if pod["podRef"]["namespace"] == s.name}, {"one": False, "other": True})
         s.wait_event("one", "ShimNotResponding")
+        message, = {event["message"] for event in s.events("one") if event["reason"] == "ShimNotResponding"}
+        assert str(shim_of(s, "one")) in s.cluster.on_node(message.split("`")[1]).split(), message
         equal(s.output("new", container("echo runs"), nodeName=s.cluster.nodes[0]), "runs\n")
         is_undisturbed(s, "other")
         s.cluster.restart("containerd")

@@ -15,6 +15,7 @@
 #include "base/attr.h"
 #include "base/checksum.h"
 #include "base/map.h"
+#include "base/utf8.h"
 #include "base/view.h"
 #include "kube/control/runner/refusal.h"
 #include "kube/object/meta/object_meta.h"
@@ -461,6 +462,7 @@ static int entry_compose(struct events_entry *e, const struct control_event *eve
     yyjson_mut_val *root = doc == NULL ? NULL : yyjson_mut_obj(doc);
     yyjson_mut_val *part;
     struct buf text;
+    BUF(message);
     int err;
 
     if (namespace.len == 0) {
@@ -477,11 +479,12 @@ static int entry_compose(struct events_entry *e, const struct control_event *eve
     events_put(doc, part, "namespace", view_str(e->namespace));
     events_put_about(doc, root, &event->about);
     events_put(doc, root, "reason", event->reason);
-    events_put(doc, root, "message", event->message);
+    utf8_append_valid(&message, event->message); /* it may be cut, or quote a container's output */
+    events_put(doc, root, "message", buf_view(&message));
     events_put(doc, root, "type", event->type);
     events_put_source(&e->owner->options, doc, root, event);
     buf_init(&text);
-    err = root == NULL ? KVS_E_NOMEM : kube_json_write(&text, root);
+    err = root == NULL || message.failed ? KVS_E_NOMEM : kube_json_write(&text, root);
     if (err != 0 || text.failed) {
         buf_fini(&text);
         yyjson_mut_doc_free(doc);

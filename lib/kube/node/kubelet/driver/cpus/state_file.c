@@ -82,5 +82,9 @@ int state_file_remove(const struct kubelet *k, const char *name, struct kvs_erro
     char path[PATH_BYTES];
 
     (void)path_format(path, sizeof path, "%s/%s", k->options.root_dir, name);
-    return unlink(path) == 0 || errno == ENOENT ? 0 : folder_fail(error, path);
+    if (unlink(path) != 0) {
+        return errno == ENOENT ? 0 : folder_fail(error, path);
+    }
+    log_info(k->log, "deleted the state of a manager whose policy is none", LOG_STR("file", path));
+    return 0;
 }

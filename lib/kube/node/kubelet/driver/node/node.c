@@ -9,6 +9,7 @@
 #include "base/attr.h"
 #include "base/checksum.h"
 #include "base/must.h"
+#include "base/utf8.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/node/kubelet/driver/external/external.h"
@@ -57,7 +58,7 @@ void node_event(struct kubelet *k, bool warning, const char *reason, const char 
 
 static void write_text(struct buf *to, const char *text)
 {
-    buf_append_json(to, view_str(text));
+    utf8_append_json(to, view_str(text));
 }
 
 static void write_time(struct buf *to, int64_t ms)

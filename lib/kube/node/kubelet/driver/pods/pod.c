@@ -9,7 +9,6 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/attr.h"
-#include "base/utf8.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/runtime/shims.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
@@ -53,12 +52,10 @@ void pod_event(struct pod *p, int container, bool warning, const char *reason, c
         container != KUBELET_WHOLE_POD ? &p->worker->containers[container] : NULL;
     struct control_event event = {.about = control_ref_of(pod_object(p)),
                                   .type = view_str(warning ? "Warning" : "Normal"),
-                                  .reason = view_str(reason)};
+                                  .reason = view_str(reason),
+                                  .message = view_str(message)};
     char path[300];
-    BUF(text);
 
-    utf8_append_valid(&text, view_str(message)); /* it may quote a container's output */
-    event.message = buf_view(&text);
     if (c != NULL) {
         (void)snprintf(path, sizeof path, "spec.%s{%s}", kubelet_role_list(c->role), c->name);
         event.about.field_path = view_str(path);

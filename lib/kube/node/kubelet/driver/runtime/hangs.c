@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "kube/node/kubelet/driver/runtime/shims.h"
 
 enum { EVERY_MS = 60 * 1000, PATIENCE_S = 20 };
 
@@ -16,14 +17,14 @@ struct question {
 
 static void report(struct pod *p)
 {
-    char text[512];
+    char text[400];
 
-    (void)snprintf(text, sizeof text,
-                   "The container runtime has not answered for this pod within %d s. The shim of "
-                   "its sandbox %.128s may be stopped or stuck; `pgrep -f` with that ID finds it. "
-                   "If that process is killed, the pod's containers end, and its restartPolicy "
-                   "applies.",
-                   PATIENCE_S, cri_text(p->worker->sandbox_id));
+    (void)snprintf(
+        text, sizeof text,
+        "The container runtime has not answered for this pod within %d s. Its shim may "
+        "be stopped or stuck; `pgrep -f %.128s` finds it. If that process is killed, the "
+        "pod's containers end, and its restartPolicy applies.",
+        PATIENCE_S, shims_id(p));
     pod_event(p, KUBELET_WHOLE_POD, true, "ShimNotResponding", text);
 }
 

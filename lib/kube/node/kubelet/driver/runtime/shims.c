@@ -205,3 +205,8 @@ void shims_end_turn(struct shim_turn *t, const struct kubelet_answer *answer)
             (struct shim){.group = kvs_strdup(answer->id), .n_pods = 1, .joins_left = JOINS_MAX};
     }
 }
+
+const char *shims_id(const struct pod *p)
+{
+    return p->shim != NULL ? p->shim->group : cri_text(p->worker->sandbox_id);
+}

@@ -30,6 +30,9 @@ void shims_advance(struct kubelet *k);
 /* The pod's sandbox is about to end, or has ended. */
 void shims_leave(struct pod *p);
 
+/* The ID on the command line of the pod's shim, as far as this kubelet has started it. */
+const char *shims_id(const struct pod *p);
+
 /* Names the pod's shim, in place of any that the pod itself names. */
 void shims_annotate(const struct pod *p, struct arena *arena, Cri__PodSandboxConfig *config);
 
