@@ -236,7 +236,7 @@ WITH_EARLIER = KEELSON_EARLIER="$(EARLIER)" KEELSON_PREVIOUS="$$(echo "$(EARLIER
 earlier-packages: need-deps-packages
 	@tools/earlier-release --packages $(LAST_RELEASE) $(BUILD)/releases/keelson-$(LAST_RELEASE)
 
-pods: dev earlier-packages ## run all cases of test/pods on the containerd that we ship, with its shim and with ours (root; slow)
+pods: dev peers earlier-packages ## run all cases of test/pods on the containerd that we ship, with its shim and with ours (root; slow)
 	@$(WITH_PEERS) $(WITH_EARLIER) test/pods/run --all --bin $(BUILD)/dev/bin --runtime included
 	@$(WITH_PEERS) $(WITH_EARLIER) KEELSON_SHIM=$(abspath $(BUILD))/dev/bin/containerd-shim-keelson-v1 test/pods/run --all --bin $(BUILD)/dev/bin
 

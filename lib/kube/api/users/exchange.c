@@ -66,7 +66,9 @@ int api_exchange_path(const char *prefix,
                       char ret_path[API_EXCHANGE_PATH_BYTES],
                       struct kvs_error *error)
 {
-    if (!path_format(ret_path, API_EXCHANGE_PATH_BYTES, "/%s", prefix)) {
+    bool fits = path_format(ret_path, API_EXCHANGE_PATH_BYTES, "/%s", prefix);
+
+    if (!fits) {
         return error_set(error, KVS_E_INVALID,
                          "the path of a webhook's server is longer than %d bytes: %.40s...",
                          API_EXCHANGE_PATH_BYTES - 2, prefix);
