@@ -103,7 +103,7 @@ def case_eviction_without_shim(s):
 @alone
 def case_exit_while_containerd_is_down(s):
     """containerd is stopped before the container exits, and killed afterwards."""
-    if "KEELSON_SHIM" not in os.environ:
+    if "keelson" not in os.path.basename(os.environ.get("KEELSON_SHIM", "")):
         raise Skip("containerd forgets the exit status if its own shim has it")
     s.pod("p", container("until [ -e /tmp/go ]; do sleep 0.1; done; exit 9"), nodeName=s.cluster.nodes[0],
           restartPolicy="Never")
