@@ -79,6 +79,7 @@ def manager_that_loses(server, resource, path, body):
         wait_for_log(server, MANAGER, "caches synced")
         assert is_ready()
         use_keys(1)
+        equal(server.call("GET", f"{path}/lost")[0], 500)
         yield is_ready
         use_keys(1, 0)
         server.until(is_ready, "readiness with the key")
@@ -109,7 +110,8 @@ def case_lost_key_of_a_lease_silences_no_node(server):
 
 
 def case_lost_key_of_a_workload_makes_the_manager_unready(server):
-    body = {"metadata": {"name": "lost"}, "spec": {"selector": {"matchLabels": {"a": "b"}}, "replicas": 0, "template": {
-        "metadata": {"labels": {"a": "b"}}, "spec": {"containers": [{"name": "c", "image": "i"}]}}}}
-    with manager_that_loses(server, "deployments.apps", "/apis/apps/v1/namespaces/default/deployments", body) as is_ready:
+    """It is a suspended CronJob, because a controller that wrote to the object would store it with the key that stays."""
+    job = {"spec": {"template": {"spec": {"restartPolicy": "Never", "containers": [{"name": "c", "image": "i"}]}}}}
+    body = {"metadata": {"name": "lost"}, "spec": {"schedule": "@daily", "suspend": True, "jobTemplate": job}}
+    with manager_that_loses(server, "cronjobs.batch", "/apis/batch/v1/namespaces/default/cronjobs", body) as is_ready:
         server.until(lambda: not is_ready(), "a manager that is not ready")
