@@ -55,12 +55,12 @@ class Project:
     def last_line(self) -> str:
         return self.output.splitlines()[-1]
 
-    def run(self, *checks: Check, always: Check | None = None, has_time: bool = True,
+    def run(self, *checks: Check, always: Check | None = None, deadline: float = math.inf,
             selection: Selection = Selection()) -> list[str]:
         """Returns the names of what really ran."""
         self.write("build/ran", "")
         with contextlib.redirect_stdout(io.StringIO()) as output:
-            run = Run(self.root, Records(self._cache), selection, math.inf if has_time else 0, 1)
+            run = Run(self.root, Records(self._cache), selection, deadline, 1)
             if always:
                 run.always(always)
             run.in_turns(checks)

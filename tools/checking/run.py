@@ -21,8 +21,6 @@ from checking.turns import Due
 
 # Results are recorded when ctest ends, so this is the most that an interruption loses.
 ROUND_SECONDS = 20 * 60
-# The last tests of a round leave cores idle.
-ROUND_FILLED = 0.85
 
 
 @dataclasses.dataclass(frozen=True)
@@ -71,7 +69,7 @@ class Run:
                 self._run_tests(check, due)
             elif self._has_passed(check.name, self._code(check, check.folder)):
                 self._counts["earlier"] += 1
-            elif turns.choose([due], self._left(), not self._has_given_turn):
+            elif turns.choose([due], turns.to_plan(self._left()), not self._has_given_turn):
                 self._has_given_turn |= not due.has_failed
                 self._make(check)
             else:
@@ -128,7 +126,7 @@ class Run:
 
     def _run_tests(self, check: Check, due: Due) -> None:
         if check.make not in self._made:
-            if not turns.choose([due], self._left(), not self._has_given_turn):
+            if not turns.choose([due], turns.to_plan(self._left()), not self._has_given_turn):
                 self._postponed.append(due)
                 return
             if not self._make(check):
@@ -155,7 +153,7 @@ class Run:
         self._postponed += waiting
 
     def _next_round(self, waiting: list[Due]) -> list[Due]:
-        seconds = min(self._left() * ROUND_FILLED, ROUND_SECONDS)
+        seconds = min(turns.to_plan(self._left()), ROUND_SECONDS)
         return turns.choose(waiting, seconds, not self._has_given_turn or seconds == ROUND_SECONDS)
 
     def _execute(self, name: str, command: str) -> dict[str, Outcome]:

@@ -40,6 +40,11 @@ def duration(tests: Iterable[Due]) -> float:
     return max(sum(each.seconds * each.load for each in tests), max((each.seconds for each in tests), default=0))
 
 
+def to_plan(seconds_left: float) -> float:
+    """A test can take twice as long as last time, with a cold cache or other neighbours. Later rounds use the time that remains."""
+    return seconds_left / 2
+
+
 def choose(ordered: list[Due], seconds: float, with_first: bool) -> list[Due]:
     """Those that fit into `seconds`, and those that may not be postponed."""
     chosen = []
