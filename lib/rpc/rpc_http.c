@@ -57,7 +57,7 @@ static void http_h2_headers(struct rpc_call *c,
 {
     nghttp2_nv out[RPC_HTTP_FIELDS_MAX + 4];
     const char *date = http_date(c->server);
-    char number[8];
+    char number[NUMBER_DIGITS_MAX];
     char size[24];
     size_t n = 0;
 
