@@ -1,6 +1,7 @@
 #include "kube/node/kubelet/driver/runtime/pipes.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -355,8 +356,13 @@ struct pipes *pipes_guard(struct kubelet *k,
     struct pipes *p = kvs_calloc(1, sizeof *p);
     char state[PATH_BYTES];
     ARENA(arena);
-    int fd = read_state(config, &arena, state) ? inotify_init1(IN_NONBLOCK | IN_CLOEXEC) : -1;
+    bool has_state = read_state(config, &arena, state);
+    int fd = has_state ? inotify_init1(IN_NONBLOCK | IN_CLOEXEC) : -1;
 
+    if (has_state && fd < 0) {
+        log_warn(k->log, "an exec session may lose input or output; raise the limits on inotify",
+                 LOG_STR("container", container), LOG_STR("reason", strerror(errno)));
+    }
     if (fd < 0 || loop_ready_new(k->loop, fd, pipes_changed, p, &p->notify) != 0) {
         kvs_free(p);
         return NULL;
