@@ -289,7 +289,10 @@ int cmd_logs(const struct cluster *c, const struct logs_wanted *wanted)
     int status = 1;
 
     if (l == NULL || (wanted->follow && !watches)) {
-        (void)fprintf(stderr, "keelson: cannot follow %s: %s\n", c->log_dir, strerror(errno));
+        (void)fprintf(stderr, "keelson: cannot follow %s: %s%s\n", c->log_dir, strerror(errno),
+                      errno == EMFILE   ? "; raise the sysctl fs.inotify.max_user_instances"
+                      : errno == ENOSPC ? "; raise the sysctl fs.inotify.max_user_watches"
+                                        : "");
     } else {
         l->cluster = c;
         l->wanted = wanted;

@@ -230,6 +230,8 @@ static void part_log_end(const struct running *r, const struct part *p, char tex
     if (line != NULL && line[strspn(line, "\n")] != '\0') {
         line += strspn(line, "\n");
         memmove(text, line, strlen(line) + 1);
+    } else if (len == LOG_END) {
+        memset(text, '.', 3);
     }
 }
 
