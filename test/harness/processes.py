@@ -68,6 +68,12 @@ def free_ports(n):
     return ports
 
 
+def handles_sigterm(process):
+    """A member that is still opening its data does not, although it may already log and answer."""
+    with open(f"/proc/{process.pid}/status", "rb") as status:
+        return bool(int(status.read().split(b"SigCgt:")[1].split()[0], 16) >> (signal.SIGTERM - 1) & 1)
+
+
 def wait_until(condition, timeout_s, what, interval_s=0.02):
     """The first true value of `condition`, or TimeoutError naming `what`. In a long wait, a condition that runs a program such
     as kubectl is tried less often, so that it leaves the processor to the servers."""
@@ -190,11 +196,6 @@ class Node:
     def signal(self, number):
         self.process.send_signal(number)
 
-    def handles_sigterm(self):
-        """A member that is still opening its data does not, although it may already log and answer."""
-        with open(f"/proc/{self.process.pid}/status", "rb") as status:
-            return bool(int(status.read().split(b"SigCgt:")[1].split()[0], 16) >> (signal.SIGTERM - 1) & 1)
-
     def pause(self):
         """Returns when all threads have stopped: on a busy machine they run on for a while after the signal."""
         self.signal(signal.SIGSTOP)
@@ -298,7 +299,7 @@ class Cluster:
     def _end_in_order(self):
         """SIGTERM to all that still run, so that leaks are looked for. Returns what went wrong."""
         running = [n for n in self.nodes if n.is_running()]
-        starting = [n for n in running if not n.handles_sigterm()]
+        starting = [n for n in running if not handles_sigterm(n.process)]
         for node in running:
             node.resume()
             node.signal(signal.SIGTERM)
