@@ -21,7 +21,7 @@ from steps import STEP_S, Kubectl
 CONNECTIONS = 50
 LATE_S = 7.0  # servers wait 5 s for clients that do not read
 LINES = 500  # less than what has a log rotated
-SO_MAX_PACING_RATE = 47
+SO_SNDBUFFORCE, SO_MAX_PACING_RATE, SO_BUF_LOCK = 32, 47, 72
 POD = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "ways"}, "spec": {
     "terminationGracePeriodSeconds": 1, "containers": [{"name": "c", "image": "nginx:1"}]}}
 
@@ -37,7 +37,7 @@ def started(*command: str) -> Iterator[subprocess.Popen[str]]:
 
 
 @contextlib.contextmanager
-def slow_runtime(node: Node) -> Iterator[None]:
+def slow_runtime(node: Node, buffer_bytes: int = 0) -> Iterator[None]:
     """containerd sends 1 MB/s on new streaming connections, so output is still unsent when it closes one."""
     pid = node.parts["containerd"].pid
     listeners = subprocess.run(["ss", "-Hltnp"], capture_output=True, text=True, check=True).stdout
@@ -46,10 +46,14 @@ def slow_runtime(node: Node) -> Iterator[None]:
     with socket.socket(fileno=ctypes.CDLL(None).pidfd_getfd(process, int(number), 0)) as listener:
         os.close(process)
         listener.setsockopt(socket.SOL_SOCKET, SO_MAX_PACING_RATE, 1000 * 1000)
+        if buffer_bytes:
+            listener.setsockopt(socket.SOL_SOCKET, SO_SNDBUFFORCE, buffer_bytes)
         try:
             yield
         finally:
             listener.setsockopt(socket.SOL_SOCKET, SO_MAX_PACING_RATE, -1)
+            with contextlib.suppress(OSError):  # before Linux 5.14 the size stays fixed
+                listener.setsockopt(socket.SOL_SOCKET, SO_BUF_LOCK, 0)
 
 
 def version_of(program: str) -> str:
@@ -130,6 +134,13 @@ class Ways:
             finally:
                 process.kill()
 
+    def outlasts_a_ping(self, node: Node) -> None:
+        """A SPDY client sends a ping after 5 s. By then containerd has closed the connection, with output still unsent."""
+        size = 8 * 1000 * 1000
+        with slow_runtime(node, 2 * size):
+            text = self.inside(f"busybox head -c {size} /dev/zero; exit 3", status=3)
+        expect(len(text) == size, f"{self.name}: {len(text)} of {size} bytes")
+
     def copies(self) -> None:
         self.run("cp", "-c", "c", self.file, "ways:/copied")
         expect(self.inside("busybox sha256sum < /copied")[:64].decode() == self.sum, f"{self.name}: cp into the pod")
@@ -189,6 +200,7 @@ def go_all_ways(node: Node, kubectl: Kubectl, programs: list[str], megabytes: in
             with slow_runtime(node):
                 for _ in range(3):
                     ways.unread_input("/dev/zero")
+            ways.outlasts_a_ping(node)
             with ways.reads_late():
                 ways.copies()
                 ways.ports()

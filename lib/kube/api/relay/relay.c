@@ -8,7 +8,11 @@
 #include "base/attr.h"
 #include "base/view.h"
 
-enum { EXPLANATION_MAX = 50000 }; /* limit on an error body, as in kube-apiserver */
+enum {
+    EXPLANATION_MAX = 50000, /* limit on an error body, as in kube-apiserver */
+    SMALL_OUTPUT = 16384,    /* fits any receive buffer, so none of it waits at the other server */
+    QUIET_MS = 1000,
+};
 
 /* Lives until both sides have ended. */
 struct relay {
@@ -25,6 +29,8 @@ struct relay {
     bool waits;              /* for the client to read */
     bool input_paused;       /* by the owner */
     uint64_t received_bytes; /* from the other server */
+    struct loop_timer quiet; /* runs while input is deferred */
+    bool defers;
     struct buf explanation;
 };
 
@@ -36,6 +42,7 @@ static void relay_free_if_over(struct relay *r)
         return;
     }
     list_remove(&r->node);
+    loop_timer_stop(&r->quiet);
     buf_fini(&r->explanation);
     bridge_free(r->options.bridge);
     relay_links_free(r->options.links);
@@ -89,11 +96,29 @@ static void relay_pace(struct relay *r)
     } else {
         rpc_exchange_resume(r->exchange);
     }
-    if (server_is_full || r->input_paused || (echoes && r->waits)) {
+    if (server_is_full || r->input_paused || r->defers || (echoes && r->waits)) {
         rpc_stream_pause(r->call);
     } else if (r->upgraded) {
         rpc_stream_resume(r->call);
     }
+}
+
+/* A server may close its socket while output is unsent. Any input then makes its kernel reset the
+ * connection and discard that output. So input waits until nothing more has arrived for a while. */
+static void relay_defer_input(struct relay *r)
+{
+    if (r->options.defers_input && r->upgraded && r->received_bytes > SMALL_OUTPUT) {
+        r->defers = true;
+        loop_timer_start(&r->quiet, QUIET_MS);
+    }
+}
+
+static void relay_on_quiet(struct loop_timer *t)
+{
+    struct relay *r = container_of(t, struct relay, quiet);
+
+    r->defers = r->waits; /* relay_on_call_writable starts the timer again */
+    relay_pace(r);
 }
 
 /* --- protocol translation --------------------------------------------------------------------- */
@@ -238,6 +263,7 @@ static void relay_on_call_writable(struct rpc_call *call)
     struct relay *r = rpc_call_user(call);
 
     r->waits = false;
+    relay_defer_input(r);
     relay_pace(r);
 }
 
@@ -387,6 +413,7 @@ static void relay_on_data(void *ctx, struct kvs_view data)
     } else if (relay_write(r, data) == KVS_E_NOMEM) {
         relay_fail(r);
     }
+    relay_defer_input(r);
     relay_pace(r);
 }
 
@@ -415,6 +442,9 @@ static void relay_on_end(void *ctx, int err, const char *text)
         if (r->rewrites) {
             (void)relay_write_page(r, view_make("", 0), true);
         }
+        if (r->defers) {
+            rpc_stream_resume(r->call); /* unread input would reset this connection too */
+        }
         rpc_http_end(r->call);
     }
     relay_free_if_over(r);
@@ -438,6 +468,7 @@ int relay_start(struct rpc_call *call,
     r->owner = *owner;
     r->options = *options;
     list_init(&r->node);
+    loop_timer_init(options->loop, &r->quiet, relay_on_quiet);
     buf_init(&r->explanation);
     err = rpc_exchange_start_via(options->loop, options->via, options->target, options->tls,
                                  options->request, view_equal_str(rpc_http_method(call), "HEAD"),

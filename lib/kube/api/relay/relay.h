@@ -51,6 +51,7 @@ struct relay_options {
     bool endless;            /* relay_set_stop cuts it */
     bool explains;           /* an error response becomes a refusal */
     bool refuses_redirects;  /* a redirect becomes the refusal RELAY_REDIRECT */
+    bool defers_input;       /* the client sends only pings, which may wait while output flows */
     const char *type;        /* overrides the response's Content-Type; static. NULL: kept */
     /* Translates between two protocols; moved. NULL: bytes are forwarded unchanged. */
     struct bridge *bridge;

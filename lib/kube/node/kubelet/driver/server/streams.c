@@ -19,6 +19,7 @@ struct forward {
     const char *url;       /* the streaming URL; in the call's arena */
     const char *container; /* of an exec with input, in the call's arena; else NULL */
     const char *sandbox;   /* of a port-forward over SPDY, in the call's arena; else NULL */
+    bool is_only_output;   /* an exec or attach without input or a terminal */
     struct pipes *pipes;
 };
 
@@ -71,6 +72,7 @@ static int pass_on(struct forward *p)
     struct relay_options options = {.loop = p->kubelet->loop,
                                     .set = &p->kubelet->relays,
                                     .endless = true,
+                                    .defers_input = p->is_only_output,
                                     .upgrade = rpc_http_may_upgrade(p->call)};
     struct net_addr target;
     struct kvs_view path;
@@ -160,6 +162,8 @@ static void pass(const struct serve_request *r,
     p->call = r->call;
     p->container = container != NULL ? copy_text(r->call, container) : NULL;
     p->sandbox = sandbox != NULL ? copy_text(r->call, sandbox) : NULL;
+    p->is_only_output = method != CRI_PORT_FORWARD && !relay_params_bool(r->query, "input") &&
+                        !relay_params_bool(r->query, "tty");
     runtime_call(r->kubelet, method, request, forward_answered, p);
 }
 
