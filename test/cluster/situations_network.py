@@ -91,10 +91,11 @@ def case_short_network(c: Cluster) -> None:
     expect_mtu(c, 1450)
 
     running = containers(c)
-    keelson(server, "init", "--pod-network=routes", "--mtu=1300")
+    printed = keelson(server, "init", "--pod-network=routes", "--mtu=1300")
     expect_mtu(c, 1300)
     assert containers(c) == running
-    assert not re.search("8472|keelson-vxlan", server.sh("ufw show added; nft list table ip pod-network; ls /sys/class/net"))
+    left = server.sh("ufw show added; nft list table ip pod-network; ls /sys/class/net")
+    assert not re.search(r"\b8472\b|keelson-vxlan", left), (printed, left)  # a veth's name has random digits
     keelson(server, "reset")
     assert server.run("ufw", "show", "added") == rules and "10.96.0.0" not in server.inspect("ip", "route")
 
