@@ -12,6 +12,7 @@
 #include "base/alloc.h"
 #include "base/confine.h"
 #include "base/error.h"
+#include "base/thread.h"
 #include "base/view.h"
 #include "shared/log_rotation.h"
 
@@ -82,7 +83,7 @@ static void output_start_tidying(struct log_output *o)
         (void)pthread_join(o->tidier, NULL);
     }
     atomic_store(&o->tidying, true);
-    o->has_tidier = pthread_create(&o->tidier, NULL, output_tidy, o) == 0;
+    o->has_tidier = thread_start(&o->tidier, NULL, output_tidy, o) == 0;
     if (!o->has_tidier) {
         atomic_store(&o->tidying, false);
     }

@@ -29,6 +29,18 @@ static void main_on_signal(int signal_number)
     notify_service_manager("STOPPING=1");
 }
 
+/* During the start they stay pending, so that the member then stops in order. The first process of
+ * a container would otherwise lose them. */
+static void main_mask_signals(int how)
+{
+    sigset_t set;
+
+    (void)sigemptyset(&set);
+    (void)sigaddset(&set, SIGTERM);
+    (void)sigaddset(&set, SIGINT);
+    (void)pthread_sigmask(how, &set, NULL);
+}
+
 static void main_handle_signals(struct kvs_node *node)
 {
     struct sigaction action = {.sa_handler = main_on_signal};
@@ -37,6 +49,7 @@ static void main_handle_signals(struct kvs_node *node)
     (void)sigemptyset(&action.sa_mask);
     (void)sigaction(SIGTERM, &action, NULL);
     (void)sigaction(SIGINT, &action, NULL);
+    main_mask_signals(SIG_UNBLOCK);
 }
 
 /* The node is about to be freed: a second signal must not find it. */
@@ -120,6 +133,7 @@ int main(int argc, char **argv)
     if (err != 0) {
         warnings_print(&warnings);
     } else {
+        main_mask_signals(SIG_BLOCK);
         warnings_log(&warnings, &config);
         err = main_serve(&config, &error);
     }

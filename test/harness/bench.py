@@ -10,7 +10,7 @@ import tempfile
 
 from harness.files import write_file
 from harness.kube import STEP_S, unverified
-from harness.processes import complaint, handles_sigterm, wait_until
+from harness.processes import complaint, wait_until
 
 
 class Bench:
@@ -58,8 +58,6 @@ class Bench:
 
     def stop_all(self):
         for process in list(self.running):
-            if process.args[0].endswith("/kvstored"):
-                wait_until(lambda: process.poll() is not None or handles_sigterm(process), STEP_S, "the end of kvstored's start")
             process.terminate()
             assert self.ended(process) == 0, f"{process.args} ended with {process.returncode}"
         assert not complaint(self.logs())

@@ -69,7 +69,7 @@ def free_ports(n):
 
 
 def handles_sigterm(process):
-    """A member that is still opening its data does not, although it may already log and answer."""
+    """A program that has only just been started does not."""
     with open(f"/proc/{process.pid}/status", "rb") as status:
         return bool(int(status.read().split(b"SigCgt:")[1].split()[0], 16) >> (signal.SIGTERM - 1) & 1)
 

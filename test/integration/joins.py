@@ -12,7 +12,7 @@ from typing import Any
 from harness.api import Client, RpcError
 from harness.checks import equal
 from harness.load import Load, check_cluster, leader_of
-from harness.processes import READY_S, Cluster, Node, free_ports, handles_sigterm, is_etcd, output, wait_until
+from harness.processes import READY_S, Cluster, Node, free_ports, is_etcd, output, wait_until
 
 from .members import member_id, try_call
 from .scenario import Skip, rounds, scenario, seed
@@ -181,7 +181,6 @@ def the_secret_guards_the_peer_port(server: str) -> None:
         twin = Joiner(c, "--initial-advertise-peer-urls", second.address)
         twin.start()
         twin.wait_log("Peer URLs already exists")
-        wait_until(lambda: handles_sigterm(twin.process), READY_S, "the twin's signal handler")
         equal(twin.stop(), 0)
         with Client(founder.endpoint) as client, contextlib.suppress(RpcError):
             client.call("MemberAdd", peerURLs=[f"http://{twin.address}"])

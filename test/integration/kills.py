@@ -1,12 +1,13 @@
 """kill -9: of the leader, of random nodes, of all; and the orderly end."""
+import os
 import random
 import signal
 
 from harness.api import Client
 from harness.load import Follower, Load, Verified, check_cluster, leader_of
-from harness.processes import Cluster, is_etcd, wait_until
+from harness.processes import READY_S, Cluster, is_etcd, wait_until
 
-from .scenario import SLOW, rounds, scenario, seed
+from .scenario import SLOW, Skip, rounds, scenario, seed
 
 ELECTION_TIMEOUT_S = 1.0
 
@@ -151,6 +152,21 @@ def leader_ends_in_order(server):
     allowed = (0, -signal.SIGTERM) if is_etcd(server) else (0,)
     assert status in allowed, f"exit status {status}"
     return f"standstill {gap:.2f} s"
+
+
+@scenario
+def stopped_while_starting(server):
+    """A SIGTERM that arrives while the member opens its data ends it in order."""
+    if is_etcd(server):
+        raise Skip("etcd dies of a signal during its start")
+    with Cluster(server, 1) as c:
+        node = c.nodes[0]
+        for _ in range(rounds(10)):
+            assert node.stop() == 0
+            size = os.path.getsize(node.log_path)
+            node.start()
+            wait_until(lambda: os.path.getsize(node.log_path) > size, READY_S, "a line in the log", 0.0005)
+        assert node.stop() == 0
 
 
 @scenario

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from harness.api import Client, RpcError
 from harness.authority import Authority
 from harness.load import Follower, Load, check_cluster, check_hashes, leader_of
-from harness.processes import READY_S, Cluster, Node, handles_sigterm, is_etcd, wait_until
+from harness.processes import READY_S, Cluster, Node, is_etcd, wait_until
 
 from . import damage
 from .damage import Caller, ask_for_copy, flip, metric, said, segments, store_file, term_and_vote, wait_said, zero
@@ -48,8 +48,6 @@ def cluster_with_needle(server: str, n: int = 3, megabytes: int = 0, *flags: str
 
 
 def stop_in_order(node: Node) -> None:
-    """The thread of a repair may write to the log before the main thread has its signal handlers."""
-    wait_until(lambda: handles_sigterm(node.process), READY_S, "a handler for SIGTERM")
     assert node.stop(READY_S) == 0
 
 
