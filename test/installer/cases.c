@@ -204,6 +204,19 @@ static void an_upgrade_of_the_cluster_stops_at_the_first_failure(void)
     (void)command_refuses(S1, "upgrade --cluster /opt/later", "needs the archive");
 }
 
+/* The node still has the status that the earlier kubelet gave it. */
+static void an_upgrade_needs_a_report_of_the_new_kubelet(void)
+{
+    scene_enter("four");
+    machine_add_release(S1, "next", "reports");
+    world.clock_s += 60;
+    EXPECT(strstr(command_refuses(S1, "upgrade --cluster /opt/next.tar", "has not reported"),
+                  "runs the previous version again") != NULL);
+    EXPECT(text_is(machine_read(S1, HOST_CURRENT "/bin/kubelet"), "keelson"));
+    EXPECT(text_is(machine_read(S2, HOST_CURRENT "/bin/kubelet"), "keelson"));
+    scene_expect_whole(ALL_FOUR);
+}
+
 static void recover_needs_a_lost_quorum(void)
 {
     scene_enter("four");
@@ -315,6 +328,7 @@ void test_cases(const char *only)
         CASE(repeated_commands_change_nothing),
         CASE(an_interrupted_upgrade_ends_or_goes_back_at_boot),
         CASE(an_upgrade_of_the_cluster_stops_at_the_first_failure),
+        CASE(an_upgrade_needs_a_report_of_the_new_kubelet),
         CASE(recover_needs_a_lost_quorum),
         CASE(an_unfinished_rotation_is_named),
         CASE(damaged_state_is_named_and_unknown_keys_are_kept),

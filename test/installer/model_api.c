@@ -107,7 +107,9 @@ static void report_status(yyjson_mut_val *status, enum machine_id m, bool runs)
     json_set(status, "addresses", jsonf("[{\"address\":\"%s\"}]", machine_address(m)));
     (void)yyjson_mut_arr_remove_first(conditions);
     (void)yyjson_mut_arr_prepend(
-        conditions, jsonf("{\"type\":\"Ready\",\"status\":\"%s\"}", runs ? "True" : "Unknown"));
+        conditions, jsonf("{\"type\":\"Ready\",\"status\":\"%s\",\"lastHeartbeatTime\":\"%s\"}",
+                          runs ? "True" : "Unknown",
+                          text_time(world.machines[m].processes[COMPONENT_KUBELET].started_s)));
 }
 
 static void run_kubelets(yyjson_mut_val *data)
@@ -117,6 +119,9 @@ static void run_kubelets(yyjson_mut_val *data)
         yyjson_mut_val *node = object_find(data, key);
         bool runs = service_works(m, COMPONENT_KUBELET) && api_model_reached(m) == data;
 
+        if (world.machines[m].processes[COMPONENT_KUBELET].is_silent) {
+            continue;
+        }
         if (node == NULL && (!runs || is_removed(data, m, machine_read(m, HOST_PKI "/node.pem"),
                                                  machine_read(m, HOST_PKI "/cluster-ca.crt")))) {
             continue;

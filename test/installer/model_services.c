@@ -1,4 +1,6 @@
 /* systemd, and the other programs that the commands run. */
+#include <time.h>
+
 #include "cluster/script/address_text.h"
 #include "cluster/script/files.h"
 #include "world.h"
@@ -60,8 +62,8 @@ void service_start(enum machine_id m, enum component_id id)
     struct machine *machine = &world.machines[m];
     struct process *p = &machine->processes[id];
     const char *unit = text_of(files_read(unit_path(m, id)));
-    bool works =
-        !text_is(machine_read(m, HOST_CURRENT "/share/keelson/broken"), components[id].name);
+    const char *broken = machine_read(m, HOST_CURRENT "/share/keelson/broken");
+    bool works = !text_is(broken, components[id].name);
 
     if (id == COMPONENT_STORE) {
         machine->store = store_start(m);
@@ -73,7 +75,12 @@ void service_start(enum machine_id m, enum component_id id)
     } else if (id == COMPONENT_AGENT) {
         machine->must_sync = true;
     }
-    *p = (struct process){true, !works, ++world.last_pid, p->restarts};
+    *p = (struct process){.is_started = true,
+                          .is_broken = !works,
+                          .pid = ++world.last_pid,
+                          .restarts = p->restarts,
+                          .is_silent = text_is(broken, "reports"),
+                          .started_s = time(NULL)};
 }
 
 static bool systemctl_one(enum machine_id m, const char *verb, enum component_id id)

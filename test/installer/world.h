@@ -22,6 +22,8 @@ struct process {
     bool is_broken; /* it exits again and again */
     int pid;
     int restarts;
+    bool is_silent; /* a kubelet that is healthy, but does not report its node's status */
+    long long started_s;
 };
 
 struct machine {

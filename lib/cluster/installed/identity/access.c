@@ -43,6 +43,19 @@ bool access_node_is_ready(yyjson_mut_val *node)
     return kube_json_is(access_ready_condition(node), "status", "True");
 }
 
+const char *access_node_problem(struct api_response answer, int64_t since_s)
+{
+    yyjson_mut_val *condition = access_ready_condition(answer.body);
+
+    if (!answer.ok) {
+        return answer.code == 404 ? "its kubelet has not registered it" : answer.message;
+    }
+    if (condition == NULL || kube_json_get_time(condition, "lastHeartbeatTime") < since_s) {
+        return "its kubelet has not reported since it was started";
+    }
+    return access_node_is_ready(answer.body) ? NULL : json_str(condition, "message");
+}
+
 const char *access_annotation(yyjson_mut_val *node, const char *name)
 {
     return text_of(kube_json_get_str(json_find(node, "metadata.annotations"), name));

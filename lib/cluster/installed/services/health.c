@@ -1,10 +1,16 @@
 #include "cluster/installed/services/health.h"
 
+#include <stdlib.h>
+#include <time.h>
+
 #include "cluster/installed/machine/runtime.h"
 #include "cluster/installed/services/manager.h"
 #include "cluster/plan/paths.h"
 #include "cluster/script/deadline.h"
+#include "cluster/script/files.h"
 #include "kube/object/json/lists.h"
+
+#define KUBELET_RESTART HOST_GENERATED "/stamps/kubelet-restart"
 
 enum { CHECK_MS = 3000, WAIT_MS = 60000, CRASH_CHECK_MS = 1000, CRASHES_MAX = 3 };
 
@@ -79,15 +85,27 @@ bool health_wait(enum component_id id)
                 problem, system_log_command(id), system_log(id, 4));
 }
 
+bool health_expect_report(void)
+{
+    return files_write(KUBELET_RESTART, view_str(textf("%lld\n", (long long)time(NULL))), 0600);
+}
+
+/* 0 if that is unknown, or if the clock has been set back since. */
+static int64_t last_restart_s(void)
+{
+    int64_t at_s = strtoll(text_of(files_read(KUBELET_RESTART)), NULL, 10);
+
+    return at_s <= time(NULL) ? at_s : 0;
+}
+
 bool health_wait_node(const struct host *h, struct api *api)
 {
     struct deadline deadline = deadline_for(WAIT_MS, "the node to become Ready");
-    struct api_response r;
+    const char *path = textf("/api/v1/nodes/%s", h->name);
+    const char *problem;
 
-    do {
-        r = api_get(api, textf("/api/v1/nodes/%s", h->name));
-    } while (!access_node_is_ready(r.body) && deadline_pause(&deadline));
-    return access_node_is_ready(r.body) ||
-           fail("the node %s is not Ready: %s", h->name,
-                r.ok ? json_str(access_ready_condition(r.body), "message") : r.message);
+    while ((problem = access_node_problem(api_get(api, path), last_restart_s())) != NULL &&
+           deadline_pause(&deadline)) {
+    }
+    return problem == NULL || fail("the node %s is not Ready: %s", h->name, problem);
 }

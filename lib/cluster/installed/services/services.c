@@ -186,7 +186,8 @@ bool services_restart(enum component_id id, const struct host *h)
     if (id == COMPONENT_CONTAINERD && !files_exists(stamp_path(id))) {
         return manager_restart(id, false) && files_write(stamp_path(id), stamp, 0600);
     }
-    return manager_restart(id, true) && files_write(stamp_path(id), stamp, 0600);
+    return (id != COMPONENT_KUBELET || health_expect_report()) && manager_restart(id, true) &&
+           files_write(stamp_path(id), stamp, 0600);
 }
 
 /* A store that is still a learner is never healthy. */
