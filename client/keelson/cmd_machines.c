@@ -5,13 +5,14 @@
 #include <signal.h>
 #include <stdio.h>
 #include <sys/file.h>
+#include <time.h>
 
 #include "cluster/installed/content/drain.h"
-#include "cluster/installed/services/health.h"
 #include "cluster/script/api.h"
 #include "cluster/script/deadline.h"
 #include "cluster/script/files.h"
 #include "commands.h"
+#include "local_nodes.h"
 #include "machine_run.h"
 #include "options.h"
 
@@ -69,29 +70,11 @@ static bool remove_node(struct cluster *c, struct api *api, unsigned number, con
            (cluster_remove_machine(c, number, &error) == 0 || fail("%s", error.msg));
 }
 
-static bool await_node(const struct cluster *c, struct api *api, unsigned number, const char *name)
-{
-    struct deadline deadline = deadline_in(WAIT_MS);
-    bool has_started = false;
-
-    do {
-        (void)cluster_machine_pid(c, number, &has_started);
-        if (has_started &&
-            access_node_is_ready(api_get(api, textf("/api/v1/nodes/%s", name)).body)) {
-            return true;
-        }
-    } while (cluster_pid(c) != 0 && deadline_pause(&deadline));
-    return fail("%s did not become Ready; see keelson logs %s and keelson logs node-%u, or remove "
-                "it with keelson node delete %s",
-                name, name, number, name);
-}
-
 int cmd_node_add(struct cluster *c)
 {
     char name[CLUSTER_NAME_MAX];
+    int64_t began_s = time(NULL);
     unsigned number = 1;
-    struct api *api;
-    bool ok;
 
     if (!begin_change(c)) {
         return 1;
@@ -109,14 +92,18 @@ int cmd_node_add(struct cluster *c)
         number++;
     }
     cluster_machine(c, number, name);
-    api = api_open(c->admin_config, NULL);
-    ok = api != NULL && set_wanted(c, number, true) && await_node(c, api, number, name) &&
-         machine_follow_images(c, number);
-    api_close(api);
-    if (ok) {
-        (void)printf("Added the node %s.\n", name);
+    if (!set_wanted(c, number, true)) {
+        return 1;
     }
-    return ok ? 0 : 1;
+    if (!local_node_await(c, number, began_s)) {
+        (void)fail("keelson node delete %s removes it", name);
+        return 1;
+    }
+    if (!machine_follow_images(c, number)) {
+        return 1;
+    }
+    (void)printf("Added the node %s.\n", name);
+    return 0;
 }
 
 /* Also finds a node that only has a folder left, as after a start with fewer --machines. */

@@ -4,12 +4,14 @@
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "cluster/plan/node_paths.h"
 #include "cluster/script/deadline.h"
 #include "cluster/script/files.h"
 #include "commands.h"
+#include "local_nodes.h"
 
 enum { READY_WAIT_MS = 120000 };
 
@@ -69,8 +71,11 @@ static bool nodes_restart(struct cluster *c)
     char name[CLUSTER_NAME_MAX];
 
     for (unsigned i = 0; cluster_next_machine(c, &i);) {
+        int64_t began_s = time(NULL);
+
         cluster_machine(c, i, name);
-        if (!part_restart(c, name, "kubelet") || !part_restart(c, name, "kube-proxy")) {
+        if (!part_restart(c, name, "kubelet") || !part_restart(c, name, "kube-proxy") ||
+            !local_node_await(c, i, began_s)) {
             return false;
         }
     }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <time.h>
 
 #include "cluster/local/pause.h"
 #include "cluster/local/roster.h"
@@ -11,12 +12,14 @@
 #include "cluster/script/files.h"
 #include "cluster/script/shell.h"
 #include "local_flags.h"
+#include "local_nodes.h"
 
 #define COPYING "Copy the cluster's files"
 
 /* The lock on the folder holds off `keelson node`. */
 static bool save_running(struct cluster *c, const char *folder)
 {
+    int64_t resumed_s;
     int pause;
     bool ok;
 
@@ -32,7 +35,8 @@ static bool save_running(struct cluster *c, const char *folder)
     activity_set(COPYING);
     ok = saved_write(c, folder);
     activity_set("Start the cluster again");
-    return pause_end(c, pause) && ok;
+    resumed_s = time(NULL);
+    return pause_end(c, pause) && local_nodes_await(c, resumed_s) && ok;
 }
 
 static bool save(struct cluster *c, const char *folder)

@@ -240,13 +240,13 @@ static bool serve_announce(struct serve *s)
 static int serve_run(struct serve *s)
 {
     int status = serve_start(s);
-    pid_t supervisor = status == 0 ? serve_supervisor(s) : 0;
+    pid_t supervisor = serve_supervisor(s); /* it also runs if a node is not Ready */
     bool has_failed;
 
     if (supervisor <= 0) {
         return s->is_stopping ? 0 : status != 0 ? status : 1;
     }
-    has_failed = !s->is_stopping && (!serve_announce(s) || serve_logs(s) < 0);
+    has_failed = !s->is_stopping && (status != 0 || !serve_announce(s) || serve_logs(s) < 0);
     do {
         if (s->is_stopping || has_failed) {
             (void)kill(supervisor, SIGTERM);

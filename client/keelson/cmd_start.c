@@ -1,8 +1,8 @@
 /* keelson start: settles the cluster's options, has it launched, and says how to use it. */
 #include <stdio.h>
+#include <time.h>
 #include <unistd.h>
 
-#include "cluster/installed/identity/access.h"
 #include "cluster/local/caller.h"
 #include "cluster/local/encryption.h"
 #include "cluster/local/ending.h"
@@ -16,10 +16,12 @@
 #include "cluster/local/variables.h"
 #include "cluster/plan/user_flags.h"
 #include "cluster/script/activity.h"
+#include "cluster/script/api.h"
 #include "cluster/script/deadline.h"
 #include "cluster/script/shell.h"
 #include "commands.h"
 #include "kube/object/schema/version.h"
+#include "local_nodes.h"
 #include "start_launch.h"
 #include "start_options.h"
 
@@ -27,7 +29,8 @@ enum { USABLE_WAIT_MS = 120000 };
 
 struct start {
     struct launch launch;
-    uint64_t began_ms;
+    uint64_t began_ms; /* monotonic */
+    int64_t began_s;   /* since 1970 */
     unsigned earlier_port;
     const char *merge_into; /* NULL: no merge */
 };
@@ -43,7 +46,7 @@ static void say_list(const char *flag, const struct flag_list *list)
     }
 }
 
-static void start_say(const struct start *s)
+static void start_say(const struct start *s, bool has_nodes)
 {
     const struct cluster *c = s->launch.c;
 
@@ -56,10 +59,13 @@ static void start_say(const struct start *s)
             "The API server has moved from port %u; copies of its kubeconfig are outdated.\n",
             s->earlier_port);
     }
-    (void)printf(
-        "\nKubernetes %s is up after %.1f s at https://127.0.0.1:%u. In another terminal:\n\n"
-        "  eval \"$(",
-        KUBE_VERSION, (double)(deadline_now_ms() - s->began_ms) / 1e3, c->options.port);
+    if (has_nodes) {
+        (void)printf("\nKubernetes %s is up after %.1f s", KUBE_VERSION,
+                     (double)(deadline_now_ms() - s->began_ms) / 1e3);
+    } else {
+        (void)printf("\nA node is not Ready. The cluster keeps running");
+    }
+    (void)printf(" at https://127.0.0.1:%u. In another terminal:\n\n  eval \"$(", c->options.port);
     shell_write(stdout, textf("%s/keelson", c->bin));
     (void)printf(" env %s ", c->options.cluster != NULL ? "--cluster" : "--dir");
     shell_write(stdout, c->options.cluster != NULL ? c->options.cluster : c->dir);
@@ -75,37 +81,24 @@ static void start_say(const struct start *s)
     (void)fflush(stdout);
 }
 
-/* What a pod needs that is not there yet; NULL if nothing. */
-static const char *start_lacks(const struct cluster *c, struct api *api)
+/* The command of `keelson run` expects to create pods at once. */
+static bool start_await_account(const struct cluster *c)
 {
     const struct plan_settings settings = cluster_plan_settings(c);
-    char name[CLUSTER_NAME_MAX];
-
-    for (unsigned i = 0; cluster_next_machine(c, &i);) {
-        cluster_machine(c, i, name);
-        if (!access_node_is_ready(api_get(api, textf("/api/v1/nodes/%s", name)).body)) {
-            return textf("the node %s to be Ready", name);
-        }
-    }
-    if (user_flags_get(settings.flags, COMPONENT_CONTROLLERS, "controllers") == NULL &&
-        getenv("KEELSON_CONTROLLER_MANAGER_CONTROLLERS") == NULL &&
-        !api_get(api, "/api/v1/namespaces/default/serviceaccounts/default").ok) {
-        return "the default service account";
-    }
-    return NULL;
-}
-
-/* The command of `keelson run` expects to create pods at once. */
-static bool start_await_pods(struct cluster *c)
-{
     struct deadline deadline = deadline_in(USABLE_WAIT_MS);
-    struct api *api = api_open(c->admin_config, NULL);
-    bool ok = api != NULL;
+    struct api *api;
+    bool ok;
 
-    cluster_load(c); /* a rootless cluster has saved its settings itself */
-    for (const char *lack; ok && (lack = start_lacks(c, api)) != NULL;) {
+    if (user_flags_get(settings.flags, COMPONENT_CONTROLLERS, "controllers") != NULL ||
+        getenv("KEELSON_CONTROLLER_MANAGER_CONTROLLERS") != NULL) {
+        return true;
+    }
+    api = api_open(c->admin_config, NULL);
+    ok = api != NULL;
+    while (ok && !api_get(api, "/api/v1/namespaces/default/serviceaccounts/default").ok) {
         ok = (cluster_pid(c) != 0 || fail("the cluster has stopped")) &&
-             (deadline_pause(&deadline) || fail("waited %d s for %s", USABLE_WAIT_MS / 1000, lack));
+             (deadline_pause(&deadline) ||
+              fail("waited %d s for the default service account", USABLE_WAIT_MS / 1000));
     }
     api_close(api);
     return ok;
@@ -115,23 +108,28 @@ static bool start_await_pods(struct cluster *c)
 static int start_announce(struct launch *l)
 {
     const struct start *s = container_of(l, struct start, launch);
+    struct cluster *c = l->c;
+    bool has_nodes;
     int status;
 
-    if (!l->c->options.is_throwaway) {
-        activity_end();
-        start_say(s);
-    } else if (!start_await_pods(l->c)) {
+    cluster_load(c); /* a rootless cluster has saved its settings itself */
+    has_nodes = local_nodes_await(c, s->began_s);
+    if (c->options.is_throwaway ? !has_nodes || !start_await_account(c) : cluster_pid(c) == 0) {
         return 1;
     }
-    if (l->c->options.machines > 0) {
-        node_warnings_print(l->c);
+    if (!c->options.is_throwaway) {
+        activity_end();
+        start_say(s, has_nodes);
     }
-    status = s->merge_into != NULL ? cmd_merge(l->c, s->merge_into) : 0;
+    if (c->options.machines > 0) {
+        node_warnings_print(c);
+    }
+    status = s->merge_into != NULL ? cmd_merge(c, s->merge_into) : 0;
     if (l->foreground) {
         (void)printf("Ctrl-C stops it.\n");
     }
     (void)fflush(stdout);
-    return status;
+    return has_nodes ? status : 1;
 }
 
 /* --- a cluster that runs already -------------------------------------------------------------- */
@@ -219,6 +217,9 @@ static int start_again(struct cluster *c, const struct start_wanted *wanted, con
                    c->dir, text_joined(changes, ", "));
         return 1;
     }
+    if (!local_nodes_await(c, 0)) {
+        return 1;
+    }
     (void)printf("The cluster is already running at https://127.0.0.1:%u%s.\n", c->saved.port,
                  wanted->from != NULL ? ", so --from is not used" : "");
     return merge_into != NULL ? cmd_merge(c, merge_into) : 0;
@@ -300,6 +301,7 @@ int cmd_start(struct cluster *c, const struct start_wanted *wanted)
 {
     struct start s = {.launch = {c, wanted->foreground, start_announce},
                       .began_ms = deadline_now_ms(),
+                      .began_s = time(NULL),
                       .merge_into = wanted->merge ? kubeconfig_of_user(c) : NULL};
     enum roster_entry entry = roster_enter(c);
 
@@ -357,7 +359,8 @@ const struct subcommand start_command = {
     .description =
         "Starts the cluster, and creates it first if needed. Returns when all components "
         "are ready. Nodes run containers if this machine can; otherwise they simulate "
-        "pods.",
+        "pods. If a node with containers is not Ready within two minutes, the exit status is "
+        "1, and the cluster keeps running.",
     LOCAL_SHOWING(flags, "dir foreground merge unless-running " START_SHOWN),
     .need = NEED_LOCAL,
     .instead = "use keelson init",

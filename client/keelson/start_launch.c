@@ -18,6 +18,7 @@
 #include "cluster/local/rootless.h"
 #include "cluster/local/throwaway.h"
 #include "cluster/local/variables.h"
+#include "cluster/script/activity.h"
 #include "commands.h"
 
 #define READY "ready"
@@ -43,6 +44,25 @@ static int start_fail(const struct start *s, const char *why)
 
 /* --- the supervisor --------------------------------------------------------------------------- */
 
+/* It waits for the nodes, while the supervisor must go on working. */
+static void start_announce_beside(const struct start *s)
+{
+    sigset_t none;
+    pid_t pid;
+
+    activity_end();
+    pid = fflush(stdout) == 0 ? fork() : -1;
+    if (pid == 0) {
+        (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+        (void)sigemptyset(&none);
+        (void)sigprocmask(SIG_SETMASK, &none, NULL);
+        _exit(s->launch->announce(s->launch));
+    }
+    if (pid < 0) {
+        (void)start_fail(s, textf("cannot check the cluster's nodes: %s", strerror(errno)));
+    }
+}
+
 static void start_ready(void *ctx)
 {
     struct start *s = ctx;
@@ -62,7 +82,7 @@ static void start_ready(void *ctx)
     s->is_ready = true;
     (void)close(s->pause);
     if (s->tell < 0) {
-        (void)s->launch->announce(s->launch);
+        start_announce_beside(s);
         return;
     }
     (void)dprintf(s->tell, READY);
@@ -177,7 +197,8 @@ static bool ends_with_ready(const char *text, size_t len)
     return len >= strlen(READY) && memcmp(text + len - strlen(READY), READY, strlen(READY)) == 0;
 }
 
-static int start_wait(const struct start *s, int from)
+/* Prints why the cluster has not started. */
+static bool start_wait(const struct start *s, int from)
 {
     char text[4096];
     size_t len = 0;
@@ -189,7 +210,7 @@ static int start_wait(const struct start *s, int from)
         len += (size_t)got;
     }
     if (ends_with_ready(text, len)) {
-        return s->launch->announce(s->launch);
+        return true;
     }
     if (len == 0 && s->complaints >= 0) {
         got = pread(s->complaints, text, sizeof text - 1, 0);
@@ -198,7 +219,7 @@ static int start_wait(const struct start *s, int from)
     text[len] = '\0';
     (void)fprintf(stderr, "%s",
                   len == 0 ? "keelson: the supervisor process exited unexpectedly\n" : text);
-    return 1;
+    return false;
 }
 
 /* What Ctrl-C sends goes to all of them; this one ends last. */
@@ -236,8 +257,11 @@ static int start_apart(struct start *s, bool rootless)
         start_background(s);
     }
     (void)close(ends[1]);
-    status = start_wait(s, ends[0]);
-    return status == 0 && s->launch->foreground ? start_stay(pid) : status;
+    if (!start_wait(s, ends[0])) {
+        return 1;
+    }
+    status = s->launch->announce(s->launch);
+    return s->launch->foreground ? start_stay(pid) : status;
 }
 
 int start_launch(struct launch *l)
