@@ -90,13 +90,23 @@ void stream_close(struct stream *s)
     stream_fail(s, 0, "closed");
 }
 
-bool stream_has_untaken(const struct stream *s)
+/* `queue` is SIOCINQ or SIOCOUTQ. */
+static bool stream_kernel_holds(const struct stream *s, unsigned long queue)
 {
     uv_os_fd_t fd;
     int n = 0;
 
-    return stream_queued(s) > 0 || (uv_fileno((const uv_handle_t *)&s->tcp, &fd) == 0 &&
-                                    ioctl(fd, SIOCOUTQ, &n) == 0 && n > 0);
+    return uv_fileno((const uv_handle_t *)&s->tcp, &fd) == 0 && ioctl(fd, queue, &n) == 0 && n > 0;
+}
+
+bool stream_has_untaken(const struct stream *s)
+{
+    return stream_queued(s) > 0 || stream_kernel_holds(s, SIOCOUTQ);
+}
+
+bool stream_has_unread(const struct stream *s)
+{
+    return stream_kernel_holds(s, SIOCINQ);
 }
 
 static void stream_timeout_cb(struct loop_timer *t)

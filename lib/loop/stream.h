@@ -125,6 +125,9 @@ size_t stream_queued(const struct stream *s);
 /* True while the peer has not acknowledged everything that was written. */
 bool stream_has_untaken(const struct stream *s);
 
+/* True while the kernel holds received bytes that have not been read. */
+bool stream_has_unread(const struct stream *s);
+
 /* Flow control towards the peer: no on_data while paused (nor notice of its end). */
 void stream_pause(struct stream *s);
 void stream_resume(struct stream *s);

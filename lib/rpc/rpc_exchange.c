@@ -439,6 +439,11 @@ bool rpc_exchange_is_sending(const struct rpc_exchange *e)
     return e->stream != NULL && stream_has_untaken(e->stream);
 }
 
+bool rpc_exchange_has_unread(const struct rpc_exchange *e)
+{
+    return e->stream != NULL && stream_has_unread(e->stream);
+}
+
 void rpc_exchange_pause(struct rpc_exchange *e)
 {
     if (e->stream != NULL) {

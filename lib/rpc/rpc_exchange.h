@@ -75,6 +75,8 @@ bool rpc_exchange_is_full(const struct rpc_exchange *e);
 
 /* True while the server has not acknowledged everything that was written. */
 bool rpc_exchange_is_sending(const struct rpc_exchange *e);
+/* True while bytes of the server wait to be read. */
+bool rpc_exchange_has_unread(const struct rpc_exchange *e);
 
 /* Holds the server back. What has already been received may still come. */
 void rpc_exchange_pause(struct rpc_exchange *e);

@@ -128,6 +128,12 @@ void stream_connect_on(struct stream *waiting, int fd)
     (void)fd;
 }
 
+bool stream_has_unread(const struct stream *s)
+{
+    (void)s;
+    return false;
+}
+
 bool stream_has_untaken(const struct stream *s)
 {
     return s->queued > 0;

@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/view.h"
 #include "kube/api/relay/bridge.h"
+#include "kube/api/relay/pings.h"
 #include "kube/api/relay/resets.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -62,6 +63,39 @@ static void check_filter(struct kvs_view data, size_t step)
     kvs_assert(whole.len <= data.len && view_equal(buf_view(&whole), buf_view(&pieces)));
 }
 
+/* The kubelet's answers to pings, when client and runtime send the same bytes. */
+static void answer(bool is_websocket, struct kvs_view data, size_t step, struct buf *to)
+{
+    struct relay_pings *answering = relay_pings_new(is_websocket);
+    struct relay_pings *passing = relay_pings_new(is_websocket);
+    BUF(input);
+    BUF(output);
+
+    for (size_t at = 0; at < data.len; at += step) {
+        size_t len = data.len - at < step ? data.len - at : step;
+        struct kvs_view piece = view_make((const uint8_t *)data.data + at, len);
+
+        relay_pings_input(answering, piece, true, to);
+        relay_pings_input(passing, piece, false, &input);
+        relay_pings_output(passing, piece, &output);
+    }
+    kvs_assert(view_equal(buf_view(&input), view_make(data.data, input.len)));
+    kvs_assert(view_equal(buf_view(&output), view_make(data.data, output.len)));
+    relay_pings_output(answering, data, to);
+    relay_pings_free(answering);
+    relay_pings_free(passing);
+}
+
+static void check_answers(bool is_websocket, struct kvs_view data, size_t step)
+{
+    BUF(whole);
+    BUF(pieces);
+
+    answer(is_websocket, data, data.len, &whole);
+    answer(is_websocket, data, step, &pieces);
+    kvs_assert(view_equal(buf_view(&whole), buf_view(&pieces)));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     unsigned channels;
@@ -81,5 +115,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     kvs_assert(whole.goes_on == pieces.goes_on);
     kvs_assert(channels != 0 || whole.to_server == pieces.to_server);
     check_filter(input, 1 + (data[0] >> 5 & 3));
+    check_answers(from_client, input, 1 + (data[0] >> 5 & 3));
     return 0;
 }

@@ -11,15 +11,18 @@ import subprocess
 import tempfile
 import time
 from collections.abc import Iterator
+from concurrent import futures
 
 import real_node
 from harness.checks import expect
+from harness.files import read_file, write_file
 from harness.kube import kubectls
 from own_node import Node
 from steps import STEP_S, Kubectl
 
 CONNECTIONS = 50
 LATE_S = 7.0  # servers wait 5 s for clients that do not read
+SLOW_RATE = 1000 * 1000  # bytes per second
 LINES = 500  # less than what has a log rotated
 SO_SNDBUFFORCE, SO_MAX_PACING_RATE, SO_BUF_LOCK = 32, 47, 72
 POD = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "ways"}, "spec": {
@@ -37,15 +40,15 @@ def started(*command: str) -> Iterator[subprocess.Popen[str]]:
 
 
 @contextlib.contextmanager
-def slow_runtime(node: Node, buffer_bytes: int = 0) -> Iterator[None]:
-    """containerd sends 1 MB/s on new streaming connections, so output is still unsent when it closes one."""
+def slow_runtime(node: Node, buffer_bytes: int = 0, bytes_per_s: int = SLOW_RATE) -> Iterator[None]:
+    """containerd sends slowly on new streaming connections, so output is still unsent when it closes one. -1 is full speed."""
     pid = node.parts["containerd"].pid
     listeners = subprocess.run(["ss", "-Hltnp"], capture_output=True, text=True, check=True).stdout
     (number,) = re.findall(rf"pid={pid},fd=(\d+)", listeners)
     process = os.pidfd_open(pid)
     with socket.socket(fileno=ctypes.CDLL(None).pidfd_getfd(process, int(number), 0)) as listener:
         os.close(process)
-        listener.setsockopt(socket.SOL_SOCKET, SO_MAX_PACING_RATE, 1000 * 1000)
+        listener.setsockopt(socket.SOL_SOCKET, SO_MAX_PACING_RATE, bytes_per_s)
         if buffer_bytes:
             listener.setsockopt(socket.SOL_SOCKET, SO_SNDBUFFORCE, buffer_bytes)
         try:
@@ -54,6 +57,28 @@ def slow_runtime(node: Node, buffer_bytes: int = 0) -> Iterator[None]:
             listener.setsockopt(socket.SOL_SOCKET, SO_MAX_PACING_RATE, -1)
             with contextlib.suppress(OSError):  # before Linux 5.14 the size stays fixed
                 listener.setsockopt(socket.SOL_SOCKET, SO_BUF_LOCK, 0)
+
+
+@contextlib.contextmanager
+def small_receive_buffers() -> Iterator[None]:
+    """In the test's own network. They could otherwise grow until they hold all output."""
+    setting = "/proc/sys/net/ipv4/tcp_rmem"
+    before = read_file(setting)
+    write_file(setting, "4096 131072 262144")
+    try:
+        yield
+    finally:
+        write_file(setting, before)
+
+
+def exec_with(option: str, script: str) -> list[str]:
+    return ["exec", option, "ways", "-c", "c", "--", "sh", "-c", script]
+
+
+def begin_output(process: subprocess.Popen[bytes]) -> None:
+    """Gives a session the line that it waits for, and reads one byte."""
+    process.stdin.write(b"\n")  # type: ignore[union-attr]
+    expect(process.stdout.read(1) == b"\0", "no output")  # type: ignore[union-attr]
 
 
 def version_of(program: str) -> str:
@@ -141,6 +166,64 @@ class Ways:
             text = self.inside(f"busybox head -c {size} /dev/zero; exit 3", status=3)
         expect(len(text) == size, f"{self.name}: {len(text)} of {size} bytes")
 
+    def slow_readers_outlast_pings(self, node: Node, kubectl: Kubectl) -> None:
+        """Sessions with input. containerd's buffer takes all output at once, and the pings must not cut it off."""
+        size = 9 * SLOW_RATE
+        script = f"echo up; busybox head -c {size} /dev/zero; exit 3"
+
+        def read_slowly(process: subprocess.Popen[bytes]) -> tuple[int, int]:
+            count = 0
+            while piece := process.stdout.read(65536):  # type: ignore[union-attr]
+                count += len(piece)
+                time.sleep(len(piece) / SLOW_RATE)
+            return process.wait(STEP_S), count
+
+        # containerd 1.6 can lose what is still in a container's pipes at its exit, so more follows, which is not counted.
+        attached = f"read line; echo up; busybox head -c {size + 256 * 1024} /dev/zero"
+        kubectl("run", "attached", "--image=busybox:1", "--restart=Never", "--stdin", "--attach=false", "--command", "--",
+                "sh", "-c", attached)
+        kubectl("wait", "pod/attached", "--for=condition=Ready", f"--timeout={STEP_S:.0f}s")
+        with contextlib.ExitStack() as stack:
+            ours, theirs = pty.openpty()
+            stack.callback(os.close, ours)
+            stack.callback(os.close, theirs)
+            pool = stack.enter_context(futures.ThreadPoolExecutor())
+            stack.enter_context(slow_runtime(node, 2 * size, -1))
+            readers = [pool.submit(read_slowly, self.session(stack, ["attach", "-i", "-q", "attached"], first=b"\n")),
+                       pool.submit(read_slowly, self.session(stack, exec_with("-it", script), theirs)),
+                       pool.submit(read_slowly, self.session(stack, exec_with("-i", script)))]
+            results = [reader.result(STEP_S) for reader in readers]
+        expect(results[0][0] == 0 and results[0][1] >= size and results[1:] == [(3, size)] * 2,
+               f"{self.name}: statuses and bytes: {results}")
+        kubectl("delete", "pod", "attached", f"--timeout={STEP_S:.0f}s")
+
+    def beside_a_stalled_session(self) -> None:
+        """A client that does not read holds back no other session, whether its output began before that one or after."""
+        size = 10 * 1000 * 1000  # more than all buffers on the way hold
+        script = f"echo up; read line; busybox head -c {size} /dev/zero"
+        for is_later in False, True:
+            with contextlib.ExitStack() as stack:
+                stalled = self.session(stack, exec_with("-i", f"{script}; exit 3"))
+                if is_later:
+                    begin_output(stalled)
+                other = self.session(stack, exec_with("-i", f"{script}; exit 4"))
+                if not is_later:
+                    begin_output(stalled)
+                for process, line, status in (other, b"\n", 4), (stalled, b"", 3):
+                    text = process.communicate(line, STEP_S)[0]
+                    expect((process.returncode, len(text) + (not line)) == (status, size),
+                           f"{self.name}: status {process.returncode} after {len(text)} of {size} bytes")
+
+    def session(self, stack: contextlib.ExitStack, arguments: list[str], stdin: int = subprocess.PIPE,
+                first: bytes = b"") -> subprocess.Popen[bytes]:
+        """Sends `first`, and returns when the command has printed "up"."""
+        process = stack.enter_context(subprocess.Popen([*self.command, *arguments], bufsize=0, stdin=stdin, stdout=subprocess.PIPE))
+        stack.callback(process.kill)
+        if first:
+            process.stdin.write(first)  # type: ignore[union-attr]
+        expect(process.stdout.readline().strip() == b"up", f"{self.name}: no first line")  # type: ignore[union-attr]
+        return process
+
     def copies(self) -> None:
         self.run("cp", "-c", "c", self.file, "ways:/copied")
         expect(self.inside("busybox sha256sum < /copied")[:64].decode() == self.sum, f"{self.name}: cp into the pod")
@@ -201,6 +284,9 @@ def go_all_ways(node: Node, kubectl: Kubectl, programs: list[str], megabytes: in
                 for _ in range(3):
                     ways.unread_input("/dev/zero")
             ways.outlasts_a_ping(node)
+            with small_receive_buffers():
+                ways.slow_readers_outlast_pings(node, kubectl)
+                ways.beside_a_stalled_session()
             with ways.reads_late():
                 ways.copies()
                 ways.ports()

@@ -10,8 +10,7 @@
 
 enum {
     EXPLANATION_MAX = 50000, /* limit on an error body, as in kube-apiserver */
-    SMALL_OUTPUT = 16384,    /* fits any receive buffer, so none of it waits at the other server */
-    QUIET_MS = 1000,
+    QUIET_MS = 1000,         /* without output; the other server then has none that is unsent */
 };
 
 /* Lives until both sides have ended. */
@@ -29,8 +28,7 @@ struct relay {
     bool waits;              /* for the client to read */
     bool input_paused;       /* by the owner */
     uint64_t received_bytes; /* from the other server */
-    struct loop_timer quiet; /* runs while input is deferred */
-    bool defers;
+    uint64_t received_ms;    /* the time of the last of them */
     struct buf explanation;
 };
 
@@ -42,10 +40,10 @@ static void relay_free_if_over(struct relay *r)
         return;
     }
     list_remove(&r->node);
-    loop_timer_stop(&r->quiet);
     buf_fini(&r->explanation);
     bridge_free(r->options.bridge);
     relay_links_free(r->options.links);
+    relay_pings_free(r->options.pings);
     relay_resets_free(r->options.resets);
     kvs_free(r);
     if (list_empty(&set->relays)) {
@@ -96,29 +94,17 @@ static void relay_pace(struct relay *r)
     } else {
         rpc_exchange_resume(r->exchange);
     }
-    if (server_is_full || r->input_paused || r->defers || (echoes && r->waits)) {
+    if (server_is_full || r->input_paused || (echoes && r->waits)) {
         rpc_stream_pause(r->call);
     } else if (r->upgraded) {
         rpc_stream_resume(r->call);
     }
 }
 
-/* A server may close its socket while output is unsent. Any input then makes its kernel reset the
- * connection and discard that output. So input waits until nothing more has arrived for a while. */
-static void relay_defer_input(struct relay *r)
+/* The relay reads again only in the turn after the client has made room. */
+static bool relay_has_output(const struct relay *r)
 {
-    if (r->options.defers_input && r->upgraded && r->received_bytes > SMALL_OUTPUT) {
-        r->defers = true;
-        loop_timer_start(&r->quiet, QUIET_MS);
-    }
-}
-
-static void relay_on_quiet(struct loop_timer *t)
-{
-    struct relay *r = container_of(t, struct relay, quiet);
-
-    r->defers = r->waits; /* relay_on_call_writable starts the timer again */
-    relay_pace(r);
+    return r->waits || (r->exchange != NULL && rpc_exchange_has_unread(r->exchange));
 }
 
 /* --- protocol translation --------------------------------------------------------------------- */
@@ -223,11 +209,38 @@ static int relay_write(struct relay *r, struct kvs_view data)
     if (r->rewrites) {
         return relay_write_page(r, data, false);
     }
-    if (!r->upgraded || r->options.resets == NULL) {
+    if (r->upgraded && r->options.pings != NULL) {
+        relay_pings_output(r->options.pings, data, &out);
+    } else if (r->upgraded && r->options.resets != NULL) {
+        relay_resets_feed(r->options.resets, data, &out);
+    } else {
         return rpc_http_write(r->call, data);
     }
-    relay_resets_feed(r->options.resets, data, &out);
     return out.failed ? KVS_E_NOMEM : out.len > 0 ? rpc_http_write(r->call, buf_view(&out)) : 0;
+}
+
+/* Not to a client that does not read, whose pings would fill its queue. KVS_E_NOMEM. */
+static int relay_write_answer(struct relay *r)
+{
+    return r->options.pings == NULL || !r->upgraded || r->waits ? 0
+                                                                : relay_write(r, view_make("", 0));
+}
+
+/* The pings of a quiet session pass, because the other server ends idle ones. KVS_E_NOMEM. */
+static int relay_write_input(struct relay *r, struct kvs_view data)
+{
+    BUF(out);
+    bool is_quiet;
+
+    if (r->options.pings == NULL) {
+        return rpc_exchange_write(r->exchange, data);
+    }
+    is_quiet = loop_now_ms(r->options.loop) - r->received_ms >= QUIET_MS && !relay_has_output(r);
+    relay_pings_input(r->options.pings, data, !is_quiet, &out);
+    if (out.failed || relay_write_answer(r) == KVS_E_NOMEM) {
+        return KVS_E_NOMEM;
+    }
+    return rpc_exchange_write(r->exchange, buf_view(&out));
 }
 
 /* --- the client's side ------------------------------------------------------------------------ */
@@ -252,7 +265,7 @@ static void relay_on_message(struct rpc_call *call, struct kvs_view data)
     }
     if (r->options.bridge != NULL) {
         relay_translate(r, data, true);
-    } else if (rpc_exchange_write(r->exchange, data) == KVS_E_NOMEM) {
+    } else if (relay_write_input(r, data) == KVS_E_NOMEM) {
         relay_fail(r);
     }
     relay_pace(r);
@@ -263,7 +276,9 @@ static void relay_on_call_writable(struct rpc_call *call)
     struct relay *r = rpc_call_user(call);
 
     r->waits = false;
-    relay_defer_input(r);
+    if (r->exchange != NULL && relay_write_answer(r) == KVS_E_NOMEM) {
+        relay_fail(r);
+    }
     relay_pace(r);
 }
 
@@ -271,7 +286,7 @@ uint64_t relay_received(struct rpc_call *call, bool *ret_waits)
 {
     const struct relay *r = rpc_call_user(call);
 
-    *ret_waits = r->waits;
+    *ret_waits = relay_has_output(r);
     return r->received_bytes;
 }
 
@@ -398,6 +413,7 @@ static void relay_on_data(void *ctx, struct kvs_view data)
     struct relay *r = ctx;
 
     r->received_bytes += data.len;
+    r->received_ms = loop_now_ms(r->options.loop);
     if (r->call == NULL) {
         return;
     }
@@ -413,7 +429,6 @@ static void relay_on_data(void *ctx, struct kvs_view data)
     } else if (relay_write(r, data) == KVS_E_NOMEM) {
         relay_fail(r);
     }
-    relay_defer_input(r);
     relay_pace(r);
 }
 
@@ -442,7 +457,7 @@ static void relay_on_end(void *ctx, int err, const char *text)
         if (r->rewrites) {
             (void)relay_write_page(r, view_make("", 0), true);
         }
-        if (r->defers) {
+        if (r->input_paused) {
             rpc_stream_resume(r->call); /* unread input would reset this connection too */
         }
         rpc_http_end(r->call);
@@ -468,7 +483,6 @@ int relay_start(struct rpc_call *call,
     r->owner = *owner;
     r->options = *options;
     list_init(&r->node);
-    loop_timer_init(options->loop, &r->quiet, relay_on_quiet);
     buf_init(&r->explanation);
     err = rpc_exchange_start_via(options->loop, options->via, options->target, options->tls,
                                  options->request, view_equal_str(rpc_http_method(call), "HEAD"),

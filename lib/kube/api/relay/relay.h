@@ -11,6 +11,7 @@
 #include "base/buf.h"
 #include "kube/api/relay/bridge.h"
 #include "kube/api/relay/links.h"
+#include "kube/api/relay/pings.h"
 #include "kube/api/relay/resets.h"
 #include "rpc/http_request.h"
 #include "rpc/rpc_exchange.h"
@@ -51,7 +52,6 @@ struct relay_options {
     bool endless;            /* relay_set_stop cuts it */
     bool explains;           /* an error response becomes a refusal */
     bool refuses_redirects;  /* a redirect becomes the refusal RELAY_REDIRECT */
-    bool defers_input;       /* the client sends only pings, which may wait while output flows */
     const char *type;        /* overrides the response's Content-Type; static. NULL: kept */
     /* Translates between two protocols; moved. NULL: bytes are forwarded unchanged. */
     struct bridge *bridge;
@@ -60,6 +60,7 @@ struct relay_options {
     /* Rewrites the response's Location; the text lives as long as the call. NULL: unchanged. */
     const char *(*locate)(void *ctx, const char *location);
     struct relay_links *links;   /* rewrites HTML pages; moved. NULL: unchanged */
+    struct relay_pings *pings;   /* answers pings while output flows; moved. NULL: they pass */
     struct relay_resets *resets; /* filters an upgraded response; moved. NULL: unchanged */
 };
 
@@ -70,8 +71,8 @@ KVS_MUST_USE int relay_start(struct rpc_call *call,
                              const struct relay_options *options,
                              const struct relay_owner *owner);
 
-/* The number of bytes that the other server has sent for a relayed call. `ret_waits`: the relay is
- * waiting for the client to read. */
+/* The number of bytes that the other server has sent for a relayed call. `ret_waits`: more is
+ * waiting to be read, or the relay is waiting for the client to read. */
 uint64_t relay_received(struct rpc_call *call, bool *ret_waits);
 
 /* Stops or resumes reading from the client of an upgraded call. Output is still forwarded. */

@@ -23,8 +23,13 @@ enum { OUTPUT, ERRORS, OUTPUT_COUNT };
 enum {
     SETTLE_MS = 5,
     DRAIN_MS = 25,
-    START_MS = 30000, /* a command's output is not held any longer without a pid file */
-    PAUSE_MS = 3000,  /* input then resumes, in case the command was another call's */
+    START_MS = 30000,   /* a command's output is not held any longer without a pid file */
+    PAUSE_MS = 3000,    /* input then resumes, in case the command was another call's */
+    PATIENCE_MS = 1000, /* for each step, if the command may be another call's */
+};
+enum {
+    HANDSHAKE_BYTES = 4096, /* containerd sends less before a command has output */
+    UNSENT_MAX = 64 << 20,  /* more than the buffers of a connection hold */
 };
 
 /* A directory of pipes, and the process that uses them. */
@@ -39,6 +44,7 @@ struct command {
     struct loop_timer start;    /* until the process is found */
     struct loop_timer settle;
     uint64_t received_bytes; /* at the last check */
+    uint64_t step_ms;        /* when the present step of settling began */
     bool drained;            /* input was discarded since the last check */
     bool has_paused;         /* the client's input */
 };
@@ -49,13 +55,17 @@ struct command {
 struct pipes {
     struct kubelet *kubelet;
     struct rpc_call *call;
-    struct loop_ready *notify;
+    struct loop_ready *notify; /* until the call's own command has certainly started */
+    struct loop_timer notify_end;
     int io_watch;
     char io[PATH_BYTES];
     char task[PATH_BYTES];
     struct list commands; /* oldest first */
+    unsigned n_seen;      /* commands with input; one of them is the call's own */
     struct loop_timer resume;
     bool paused;
+    uint64_t paused_at_bytes;
+    uint64_t received_bytes; /* at the last check during the pause */
 };
 
 static void command_let_go(struct command *c)
@@ -120,42 +130,71 @@ static bool command_is_first(const struct command *c)
     return false;
 }
 
+/* Whether output has arrived for the call since `*received_bytes`, or waits for its client. */
+static bool pipes_is_busy(const struct pipes *p, uint64_t *received_bytes)
+{
+    uint64_t before = *received_bytes;
+    bool waits;
+
+    *received_bytes = relay_received(p->call, &waits);
+    return waits || *received_bytes != before;
+}
+
 static void pipes_resume(struct loop_timer *t)
 {
     struct pipes *p = container_of(t, struct pipes, resume);
-    bool waits;
 
-    (void)relay_received(p->call, &waits);
-    if (waits) {
-        loop_timer_start(&p->resume, PAUSE_MS); /* containerd may still have output to send */
+    if (pipes_is_busy(p, &p->received_bytes) &&
+        p->received_bytes - p->paused_at_bytes < UNSENT_MAX) {
+        loop_timer_start(&p->resume, DRAIN_MS); /* containerd may still have output to send */
     } else {
         p->paused = false;
         relay_pause_input(p->call, false);
     }
 }
 
+static void pipes_pause(struct pipes *p)
+{
+    (void)pipes_is_busy(p, &p->received_bytes);
+    p->paused_at_bytes = p->received_bytes;
+    p->paused = true;
+    relay_pause_input(p->call, true);
+    loop_timer_start(&p->resume, PAUSE_MS);
+}
+
 /* containerd closes the connection soon after the outputs end. If input is unread then, or arrives
  * later, the kernel resets the connection and discards unsent output and the exit status. So the
  * output is forwarded first, then the input is paused and drained, and only then the outputs end.
- */
+ *
+ * A call must not hold back another call's command for long, since its client may be waiting for
+ * that one. If the command may be another's, the pause protects the output that is still unsent. */
 static void command_settle(struct loop_timer *t)
 {
     struct command *c = container_of(t, struct command, settle);
     struct pipes *p = c->pipes;
-    bool waits;
-    uint64_t received_bytes = relay_received(p->call, &waits);
+    uint64_t now_ms = loop_now_ms(p->kubelet->loop);
+    bool is_patient = p->n_seen == 1 || now_ms - c->step_ms < PATIENCE_MS;
+    bool has_input = c->drained || relay_is_sending(p->call);
 
-    if (!c->has_paused && (waits || received_bytes != c->received_bytes || command_has_output(c))) {
-        c->received_bytes = received_bytes;
-        loop_timer_start(&c->settle, SETTLE_MS);
-        return;
+    if (!c->has_paused) {
+        bool is_busy = pipes_is_busy(p, &c->received_bytes);
+
+        if (command_has_output(c)) {
+            c->step_ms = now_ms;
+            loop_timer_start(&c->settle, DRAIN_MS);
+            return;
+        }
+        if (is_busy && is_patient) {
+            loop_timer_start(&c->settle, SETTLE_MS);
+            return;
+        }
+        if (is_busy || (has_input && command_is_first(c))) {
+            c->has_paused = is_patient = true;
+            c->step_ms = now_ms;
+            pipes_pause(p);
+        }
     }
-    if (!c->has_paused && (c->drained || relay_is_sending(p->call)) && command_is_first(c)) {
-        c->has_paused = p->paused = true;
-        relay_pause_input(p->call, true);
-        loop_timer_start(&p->resume, PAUSE_MS);
-    }
-    if (c->has_paused && p->paused && (c->drained || relay_is_sending(p->call))) {
+    if (c->has_paused && p->paused && has_input && is_patient) {
         c->drained = false;
         loop_timer_start(&c->settle, DRAIN_MS);
     } else {
@@ -171,6 +210,7 @@ static void command_ended(void *ctx)
 
     loop_ready_close(c->process);
     c->process = NULL;
+    c->step_ms = loop_now_ms(c->pipes->kubelet->loop);
     loop_timer_start(&c->settle, SETTLE_MS);
     (void)path_format(path, sizeof path, "%s/%s-stdin", c->folder, c->id);
     fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
@@ -296,6 +336,38 @@ static void command_new(struct pipes *p, const char *name)
 
 /* --- all commands of a container -------------------------------------------------------------- */
 
+static bool command_is_starting(const struct command *c)
+{
+    return c->process == NULL && c->input == NULL;
+}
+
+/* A command that starts after the call has had output is another call's. */
+static bool pipes_expects_command(const struct pipes *p)
+{
+    bool waits;
+
+    return p->n_seen == 0 || relay_received(p->call, &waits) <= HANDSHAKE_BYTES;
+}
+
+/* containerd gives a client 30 s to begin. A session may last for days, and each user has only a
+ * few inotify instances. */
+static void pipes_end_notify(struct loop_timer *t)
+{
+    struct pipes *p = container_of(t, struct pipes, notify_end);
+    bool is_needed = p->n_seen == 0;
+
+    LIST_FOREACH(it, &p->commands)
+    {
+        is_needed = is_needed || command_is_starting(list_entry(it, struct command, node));
+    }
+    if (is_needed) {
+        loop_timer_start(&p->notify_end, START_MS);
+    } else {
+        loop_ready_close(p->notify);
+        p->notify = NULL;
+    }
+}
+
 /* A directory of pipes, a pipe or a pid file was created. */
 static void pipes_changed(void *ctx)
 {
@@ -309,7 +381,7 @@ static void pipes_changed(void *ctx)
     for (const char *at = read_.bytes; n > 0 && at < read_.bytes + n;) {
         const struct inotify_event *e = (const void *)at;
 
-        if (e->wd == p->io_watch && (e->mask & IN_ISDIR) != 0) {
+        if (e->wd == p->io_watch && (e->mask & IN_ISDIR) != 0 && pipes_expects_command(p)) {
             command_new(p, e->name);
         }
         at += sizeof *e + e->len;
@@ -317,14 +389,16 @@ static void pipes_changed(void *ctx)
     LIST_FOREACH_SAFE(it, after, &p->commands)
     {
         struct command *c = list_entry(it, struct command, node);
+        bool is_new = c->id[0] == '\0';
 
-        if (c->process != NULL || c->input != NULL) {
+        if (!command_is_starting(c)) {
             continue;
         }
         command_find_pipes(c);
         if (c->id[0] != '\0' && !command_has_input(c)) {
             command_free(c);
         } else if (c->id[0] != '\0') {
+            p->n_seen += is_new;
             command_find_process(c);
         }
     }
@@ -371,6 +445,8 @@ struct pipes *pipes_guard(struct kubelet *k,
     p->call = call;
     list_init(&p->commands);
     loop_timer_init(k->loop, &p->resume, pipes_resume);
+    loop_timer_init(k->loop, &p->notify_end, pipes_end_notify);
+    loop_timer_start(&p->notify_end, START_MS);
     (void)path_format(p->io, sizeof p->io, "%s/containers/%s/io", state, container);
     (void)path_format(p->task, sizeof p->task, "%s/../io.containerd.runtime.v2.task/k8s.io/%s",
                       state, container);
@@ -394,6 +470,7 @@ void pipes_release(struct pipes *p)
         command_free(list_entry(it, struct command, node));
     }
     loop_timer_stop(&p->resume);
+    loop_timer_stop(&p->notify_end);
     loop_ready_close(p->notify);
     kvs_free(p);
 }

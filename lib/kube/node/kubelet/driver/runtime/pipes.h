@@ -14,9 +14,9 @@
 
 struct pipes;
 
-/* Guards all commands that start in the container from now on. `call` is the relayed request and
- * must outlive the result. `config` is containerd's verbose status. NULL if that lacks the state
- * directory or the setup fails; commands then run unguarded. */
+/* Guards each command that starts in the container from now on and may be the call's. `call` is the
+ * relayed request and must outlive the result. `config` is containerd's verbose status. NULL if
+ * that lacks the state directory or the setup fails; commands then run unguarded. */
 struct pipes *pipes_guard(struct kubelet *k,
                           struct rpc_call *call,
                           const Cri__StatusResponse *config,

@@ -19,7 +19,7 @@ struct forward {
     const char *url;       /* the streaming URL; in the call's arena */
     const char *container; /* of an exec with input, in the call's arena; else NULL */
     const char *sandbox;   /* of a port-forward over SPDY, in the call's arena; else NULL */
-    bool is_only_output;   /* an exec or attach without input or a terminal */
+    bool is_command;       /* an exec or attach */
     struct pipes *pipes;
 };
 
@@ -72,7 +72,6 @@ static int pass_on(struct forward *p)
     struct relay_options options = {.loop = p->kubelet->loop,
                                     .set = &p->kubelet->relays,
                                     .endless = true,
-                                    .defers_input = p->is_only_output,
                                     .upgrade = rpc_http_may_upgrade(p->call)};
     struct net_addr target;
     struct kvs_view path;
@@ -87,9 +86,11 @@ static int pass_on(struct forward *p)
         relay_request_end(&request, p->call);
         options.target = &target;
         options.request = buf_view(&request);
+        options.pings = p->is_command ? relay_pings_new(rpc_http_wants_websocket(p->call)) : NULL;
         options.resets = p->sandbox != NULL ? relay_resets_new(p->sandbox) : NULL;
         err = relay_start(p->call, &options, &owner);
         if (err != 0) {
+            relay_pings_free(options.pings);
             relay_resets_free(options.resets);
         }
     } else {
@@ -162,8 +163,7 @@ static void pass(const struct serve_request *r,
     p->call = r->call;
     p->container = container != NULL ? copy_text(r->call, container) : NULL;
     p->sandbox = sandbox != NULL ? copy_text(r->call, sandbox) : NULL;
-    p->is_only_output = method != CRI_PORT_FORWARD && !relay_params_bool(r->query, "input") &&
-                        !relay_params_bool(r->query, "tty");
+    p->is_command = method != CRI_PORT_FORWARD;
     runtime_call(r->kubelet, method, request, forward_answered, p);
 }
 
