@@ -10,7 +10,7 @@
 #include "base/utf8.h"
 #include "base/view.h"
 
-enum { MESSAGE_MAX = 2048, NS_PER_MS = 1000000, AGAIN_MS = 100 };
+enum { MESSAGE_MAX = 2048, NS_PER_MS = 1000000, AGAIN_MS = 100, ABSENCE_MS = 5000 };
 
 struct connection {
     struct list node;
@@ -21,6 +21,8 @@ struct connection {
 static struct list connections = {&connections, &connections};
 static struct watch listening;
 static struct timer accept_again;
+static struct timer absence;
+static void (*on_unattended)(void);
 static void (*handler)(struct call *call);
 static void (*on_abandoned)(struct call *call);
 
@@ -93,6 +95,20 @@ static void received(struct link *l, const struct wire_frame *frame)
     handler(call);
 }
 
+static void absence_due(struct timer *t)
+{
+    if (list_empty(&connections)) {
+        timer_start(t, ABSENCE_MS, absence_due);
+        on_unattended();
+    }
+}
+
+void calls_watch_absence(void (*unattended)(void))
+{
+    on_unattended = unattended;
+    timer_start(&absence, ABSENCE_MS, absence_due);
+}
+
 static void closed(struct link *l)
 {
     struct connection *c = container_of(l, struct connection, link);
@@ -110,6 +126,9 @@ static void closed(struct link *l)
     }
     list_remove(&c->node);
     kvs_free(c);
+    if (on_unattended != NULL) {
+        timer_start(&absence, ABSENCE_MS, absence_due);
+    }
 }
 
 static bool is_own_user(int fd)

@@ -38,6 +38,9 @@ void calls_serve(int listener,
                  void (*handle)(struct call *call),
                  void (*abandoned)(struct call *call));
 
+/* Calls `unattended` every few seconds while nobody is connected. */
+void calls_watch_absence(void (*unattended)(void));
+
 /* Each frees the call. `message` may be NULL. */
 void call_reply(struct call *call, const struct buf *message);
 void call_fail(struct call *call, enum call_code code, const char *format, ...) KVS_PRINTF(3, 4);

@@ -8,7 +8,7 @@
 
 #include "files.h"
 
-enum { PIECE_BYTES = 16 * 1024, PIECES_AT_ONCE = 8, PAUSE_MAX_MS = 1000 };
+enum { PIECE_BYTES = 16 * 1024, PIECES_AT_ONCE = 8, PAUSE_MAX_MS = 1000, LINGER_MAX_MS = 100 };
 
 static void pump(struct copy *c);
 
@@ -63,6 +63,26 @@ static void pump_due(struct timer *t)
     pump(container_of(t, struct copy, timer));
 }
 
+static uint64_t waiting_in(int fd)
+{
+    int n = 0;
+
+    return ioctl(fd, FIONREAD, &n) == 0 ? (uint64_t)n : 0;
+}
+
+/* A FIFO loses its data with its last descriptor, and containerd may be down. No event tells that
+ * a FIFO has become empty. */
+static void end_once_read(struct copy *c)
+{
+    if (!c->is_hurried && waiting_in(c->own_reader) > 0) {
+        c->pause_ms = c->pause_ms < LINGER_MAX_MS / 2 ? 2 * c->pause_ms + 1 : LINGER_MAX_MS;
+        timer_start(&c->timer, c->pause_ms, pump_due);
+        return;
+    }
+    copy_stop(c);
+    c->ended(c);
+}
+
 /* A terminal answers EIO while no process has it open, but one may open it again. */
 static void pump(struct copy *c)
 {
@@ -80,8 +100,7 @@ static void pump(struct copy *c)
             return;
         }
         if (n <= 0) {
-            copy_stop(c);
-            c->ended(c);
+            end_once_read(c);
             return;
         }
         c->n_read += (uint64_t)n;
@@ -127,6 +146,7 @@ static void open_fifo(struct timer *t)
         c->own_reader = open(c->fifo, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     }
     c->fifo = NULL;
+    c->pause_ms = 0;
     timer_start(t, 0, pump_due);
 }
 
@@ -143,13 +163,6 @@ void copy_finish(struct copy *c)
     if (copy_runs(c) && c->fifo == NULL) {
         timer_start(&c->timer, 0, pump_due);
     }
-}
-
-static uint64_t waiting_in(int fd)
-{
-    int n = 0;
-
-    return ioctl(fd, FIONREAD, &n) == 0 ? (uint64_t)n : 0;
 }
 
 uint64_t copy_produced(const struct copy *c)

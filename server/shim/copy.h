@@ -15,6 +15,7 @@ struct copy {
     uint64_t pause_ms;
     int own_reader; /* keeps the FIFO's data while containerd restarts */
     bool ends_when_empty;
+    bool is_hurried; /* it ends with its source, even if the FIFO has not been read */
     uint64_t n_read;
     void (*ended)(struct copy *c); /* at the end of the source; both are closed by then */
     void *owner;

@@ -127,8 +127,10 @@ static KVS_NORETURN void serve(const struct arguments *a, const char *socket, in
     int null = open("/dev/null", O_RDWR | O_CLOEXEC);
     int log = open("log", O_RDWR | O_NONBLOCK | O_CLOEXEC);
 
-    if (setsid() < 0 || dup2(null, STDIN_FILENO) < 0 || dup2(null, STDOUT_FILENO) < 0 ||
-        dup2(log >= 0 ? log : null, STDERR_FILENO) < 0 || chdir("/") != 0) {
+    shim.bundle = getcwd(NULL, 0);
+    if (shim.bundle == NULL || setsid() < 0 || dup2(null, STDIN_FILENO) < 0 ||
+        dup2(null, STDOUT_FILENO) < 0 || dup2(log >= 0 ? log : null, STDERR_FILENO) < 0 ||
+        chdir("/") != 0) {
         err(1, "cannot detach");
     }
     files_close(&null);
@@ -140,6 +142,7 @@ static KVS_NORETURN void serve(const struct arguments *a, const char *socket, in
     publisher_open(events != NULL ? events + (strncmp(events, "unix://", 7) == 0 ? 7 : 0) : "",
                    a->namespace);
     calls_serve(listener, service_handle, processes_see_abandoned);
+    calls_watch_absence(shim_close_if_forgotten);
     poller_run(&shim.is_done);
     if (!shim.is_closing) {
         (void)unlink(socket);

@@ -40,6 +40,25 @@ void shim_close_if_unused(void)
     }
 }
 
+static bool is_gone(const char *bundle)
+{
+    return access(bundle, F_OK) != 0 && errno == ENOENT;
+}
+
+void shim_close_if_forgotten(void)
+{
+    bool is_forgotten = is_gone(shim.bundle);
+
+    LIST_FOREACH(it, &shim.containers)
+    {
+        const struct container *c = list_entry(it, struct container, node);
+
+        is_forgotten = is_forgotten && is_gone(c->bundle) && c->init->call == NULL &&
+                       (c->init->pid == 0 || c->init->has_exited);
+    }
+    shim.is_done = shim.is_done || is_forgotten;
+}
+
 struct container *container_new(struct kvs_view bundle, const struct runc *runc)
 {
     struct container *c = kvs_malloc(sizeof *c);

@@ -64,6 +64,7 @@ static void check_drained(struct streams *s)
 void streams_drain(struct streams *s, uint64_t patience_ms, void (*drained)(struct streams *s))
 {
     s->drained = drained;
+    s->copies[STREAM_OUT].is_hurried = s->copies[STREAM_ERRORS].is_hurried = true;
     timer_start(&s->patience, patience_ms, stop_waiting);
     check_drained(s);
 }

@@ -71,6 +71,7 @@ struct method {
 struct shim {
     const char *namespace;
     const char *socket;
+    const char *bundle; /* that it was started for */
     struct list containers;
     bool is_done;
     bool has_had_shutdown;
@@ -83,6 +84,9 @@ extern struct shim shim;
 
 /* Ends the shim soon, if it has had a Shutdown and has no container. */
 void shim_close_if_unused(void);
+/* A containerd that has given up on a shim removes its bundles, but sends no Shutdown. Ends the
+ * shim if they are gone, and none of its processes runs. */
+void shim_close_if_forgotten(void);
 
 /* Takes over `runc`. */
 struct container *container_new(struct kvs_view bundle, const struct runc *runc);

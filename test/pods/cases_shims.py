@@ -105,7 +105,7 @@ def case_exit_while_containerd_is_down(s):
     """containerd is stopped before the container exits, and killed afterwards."""
     if "keelson" not in os.path.basename(os.environ.get("KEELSON_SHIM", "")):
         raise Skip("containerd forgets the exit status if its own shim has it")
-    s.pod("p", container("until [ -e /tmp/go ]; do sleep 0.1; done; exit 9"), nodeName=s.cluster.nodes[0],
+    s.pod("p", container("until [ -e /tmp/go ]; do sleep 0.1; done; echo last words; exit 9"), nodeName=s.cluster.nodes[0],
           restartPolicy="Never")
     s.wait_ready("p")
     name = s.container_status("p")["containerID"].split("//")[1]
@@ -115,3 +115,4 @@ def case_exit_while_containerd_is_down(s):
     s.cluster.restart("containerd", signal.SIGKILL)
     s.wait_phase("p", "Failed")
     equal(s.container_status("p")["state"]["terminated"]["exitCode"], 9)
+    equal(s.logs("p"), "last words\n")

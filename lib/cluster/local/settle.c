@@ -186,7 +186,8 @@ static int settle_config(struct cluster *c, struct kvs_error *error)
     if (text_is(json_str(c->saved.config, "shim"), "keelson") &&
         cluster_shim(c->bin, c->saved.config) == NULL) {
         return error_set(error, KVS_E_INVALID,
-                         PLAN_SHIM_NEEDS "; or give --config a file with shim: containerd");
+                         PLAN_SHIM_NEEDS
+                         " in libexec/keelson; or give --config a file with shim: containerd");
     }
     return settle_ranges(c, error);
 }
