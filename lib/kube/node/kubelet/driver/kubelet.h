@@ -130,6 +130,7 @@ struct pod {
     bool has_cgroup;               /* this process has set its cgroup limits */
     bool makes_room;               /* preempted for a critical pod */
     bool checking_sandbox;
+    bool spares_sandbox; /* the runtime lists it as not ready, but all containers still run */
     bool doubts_sandbox; /* a failed call may have created one; the next poll tells */
     bool keeps_sandbox;  /* the sandbox runs, but the runtime cannot use it */
     bool hangs;          /* the runtime does not answer for it; hangs.h */

@@ -143,8 +143,8 @@ static void sandbox_checked(void *ctx, const struct cri_result *result)
     kvs_assert(p->checking_sandbox);
     p->checking_sandbox = false;
     pod_release(p);
-    if (p->kubelet->stopping || result->answer == NULL) {
-        return; /* the next poll retries */
+    if (p->kubelet->stopping || result->answer == NULL || !p->spares_sandbox) {
+        return; /* the next poll decides */
     }
     if (!says_running(result->answer)) {
         kubelet_worker_see_sandbox(w, w->sandbox_id, NULL, 0, false, kubelet_now_ms(p->kubelet));
@@ -198,7 +198,8 @@ static void see_sandboxes(struct pod *p, const Cri__ListPodSandboxResponse *list
             remove_sandbox(k, list->items[i]);
         }
     }
-    if (newest != NULL && !ready && check_sandbox(p, newest)) {
+    p->spares_sandbox = newest != NULL && !ready && check_sandbox(p, newest);
+    if (p->spares_sandbox) {
         return;
     }
     kubelet_worker_see_sandbox(p->worker, newest != NULL ? newest->id : NULL, NULL,
