@@ -17,6 +17,7 @@ import real_node
 from harness.checks import expect
 from harness.files import read_file, write_file
 from harness.kube import kubectls
+from harness.processes import wait_until
 from own_node import Node
 from steps import STEP_S, Kubectl
 
@@ -214,6 +215,20 @@ class Ways:
                     expect((process.returncode, len(text) + (not line)) == (status, size),
                            f"{self.name}: status {process.returncode} after {len(text)} of {size} bytes")
 
+    def stalled_attach(self, kubectl: Kubectl) -> None:
+        """A client that does not read keeps no pod from being deleted."""
+        kubectl("run", "stalled", "--image=busybox:1", "--restart=Never", "--stdin", "--attach=false", "--command", "--", "sh",
+                "-c", "read line; echo up; exec cat /dev/zero")
+        kubectl("wait", "pod/stalled", "--for=condition=Ready", f"--timeout={STEP_S:.0f}s")
+        with contextlib.ExitStack() as stack:
+            self.session(stack, ["attach", "-i", "-q", "stalled"], first=b"\n")
+
+            def written() -> str:
+                return kubectl("exec", "stalled", "--", "busybox", "grep", "wchar", "/proc/1/io")
+
+            wait_until(lambda: written() == written(), STEP_S, "the end of the writing")
+            kubectl("delete", "pod", "stalled", "--grace-period=1", f"--timeout={STEP_S:.0f}s")
+
     def session(self, stack: contextlib.ExitStack, arguments: list[str], stdin: int = subprocess.PIPE,
                 first: bytes = b"") -> subprocess.Popen[bytes]:
         """Sends `first`, and returns when the command has printed "up"."""
@@ -287,6 +302,7 @@ def go_all_ways(node: Node, kubectl: Kubectl, programs: list[str], megabytes: in
             with small_receive_buffers():
                 ways.slow_readers_outlast_pings(node, kubectl)
                 ways.beside_a_stalled_session()
+                ways.stalled_attach(kubectl)
             with ways.reads_late():
                 ways.copies()
                 ways.ports()

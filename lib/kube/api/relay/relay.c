@@ -29,6 +29,7 @@ struct relay {
     bool input_paused;       /* by the owner */
     uint64_t received_bytes; /* from the other server */
     uint64_t received_ms;    /* the time of the last of them */
+    size_t ahead_bytes;      /* so much may be queued for a client that does not read */
     struct buf explanation;
 };
 
@@ -87,7 +88,7 @@ static void relay_pace(struct relay *r)
     if (r->call == NULL || r->exchange == NULL) {
         return;
     }
-    r->waits = rpc_queue_is_full(r->call);
+    r->waits = rpc_queue_is_full(r->call) && rpc_stream_queued(r->call) >= r->ahead_bytes;
     server_is_full = r->upgraded && rpc_exchange_is_full(r->exchange);
     if (r->waits) {
         rpc_exchange_pause(r->exchange);
@@ -296,6 +297,16 @@ void relay_pause_input(struct rpc_call *call, bool paused)
 
     r->input_paused = paused && r->upgraded;
     relay_pace(r);
+}
+
+void relay_read_ahead(struct rpc_call *call, size_t bytes)
+{
+    struct relay *r = rpc_call_user(call);
+
+    r->ahead_bytes = bytes;
+    if (r->upgraded) {
+        relay_pace(r);
+    }
 }
 
 bool relay_is_sending(struct rpc_call *call)

@@ -77,6 +77,8 @@ uint64_t relay_received(struct rpc_call *call, bool *ret_waits);
 
 /* Stops or resumes reading from the client of an upgraded call. Output is still forwarded. */
 void relay_pause_input(struct rpc_call *call, bool paused);
+/* From now on, keeps reading from the other server until `bytes` wait for the client. */
+void relay_read_ahead(struct rpc_call *call, size_t bytes);
 /* True while input of the client is on its way to the other server. */
 bool relay_is_sending(struct rpc_call *call);
 

@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/inotify.h>
 #include <sys/ioctl.h>
@@ -14,9 +13,6 @@
 
 #include "base/alloc.h"
 #include "base/path.h"
-#include "base/view.h"
-#include "kube/node/kubelet/driver/volumes/folder.h"
-#include "kube/object/json/json.h"
 #include "loop/ready.h"
 
 enum { OUTPUT, ERRORS, OUTPUT_COUNT };
@@ -49,17 +45,13 @@ struct command {
     bool has_paused;         /* the client's input */
 };
 
-/*   STATE/containers/CONTAINER/io/NUMBER/COMMAND-stdin, -stdout, -stderr
- *   STATE/../io.containerd.runtime.v2.task/k8s.io/CONTAINER/COMMAND.pid  once it has started
- *                                                          /init.pid     the first process */
 struct pipes {
     struct kubelet *kubelet;
     struct rpc_call *call;
     struct loop_ready *notify; /* until the call's own command has certainly started */
     struct loop_timer notify_end;
     int io_watch;
-    char io[PATH_BYTES];
-    char task[PATH_BYTES];
+    struct state_files files;
     struct list commands; /* oldest first */
     unsigned n_seen;      /* commands with input; one of them is the call's own */
     struct loop_timer resume;
@@ -221,21 +213,6 @@ static void command_ended(void *ctx)
 
 /* --- while the command starts ----------------------------------------------------------------- */
 
-/* Reads the runtime's pid file; 0 if there is none yet. */
-static int noted_process(const struct pipes *p, const char *name)
-{
-    char path[PATH_BYTES + 160];
-    BUF(text);
-    int pid = 0;
-
-    (void)path_format(path, sizeof path, "%s/%s.pid", p->task, name);
-    if (folder_read(path, 16, &text) && text.len > 0) {
-        buf_append_u8(&text, 0);
-        pid = (int)strtol((const char *)text.data, NULL, 10);
-    }
-    return pid;
-}
-
 /* True if the pid refers to the same process here as in containerd, and that process still exists:
  * it has the mount namespace of the container's first process. */
 static bool is_of_container(int pid, int first)
@@ -255,7 +232,7 @@ static bool is_of_container(int pid, int first)
 /* Finds the process, if it has started. May free `c`. */
 static void command_find_process(struct command *c)
 {
-    int pid = noted_process(c->pipes, c->id);
+    int pid = state_files_pid(&c->pipes->files, c->id);
     int fd;
 
     if (pid == 0) {
@@ -263,7 +240,7 @@ static void command_find_process(struct command *c)
     }
     loop_timer_stop(&c->start);
     fd = (int)syscall(SYS_pidfd_open, pid, 0);
-    if (fd >= 0 && !is_of_container(pid, noted_process(c->pipes, "init"))) {
+    if (fd >= 0 && !is_of_container(pid, state_files_pid(&c->pipes->files, "init"))) {
         (void)close(fd);
         fd = -1;
     }
@@ -324,7 +301,7 @@ static void command_new(struct pipes *p, const char *name)
     c->held[OUTPUT] = c->held[ERRORS] = -1;
     c->received_bytes = UINT64_MAX;
     loop_timer_init(p->kubelet->loop, &c->settle, command_settle);
-    if (!path_format(c->folder, sizeof c->folder, "%s/%s", p->io, name) ||
+    if (!path_format(c->folder, sizeof c->folder, "%s/%s", p->files.io, name) ||
         inotify_add_watch(loop_ready_fd(p->notify), c->folder, IN_CREATE) < 0) {
         kvs_free(c);
         return;
@@ -404,38 +381,14 @@ static void pipes_changed(void *ctx)
     }
 }
 
-/* Reads containerd's state directory. False if it is not reported. */
-static bool
-read_state(const Cri__StatusResponse *config, struct arena *arena, char path[PATH_BYTES])
-{
-    const struct kube_json_limits limits = kube_json_limits_default();
-    const yyjson_alc alc = kube_json_arena(arena);
-    yyjson_mut_doc *doc;
-    struct kvs_view state;
-
-    if (kube_json_read(view_str(cri_pairs_get(CRI_PAIRS(config, info), "config")), &limits, &alc,
-                       &doc, NULL) != 0) {
-        return false;
-    }
-    state = kube_json_get_str(yyjson_mut_doc_get_root(doc), "stateDir");
-    return state.len > 0 &&
-           path_format(path, PATH_BYTES, "%.*s", (int)state.len, (const char *)state.data);
-}
-
-struct pipes *pipes_guard(struct kubelet *k,
-                          struct rpc_call *call,
-                          const Cri__StatusResponse *config,
-                          const char *container)
+struct pipes *pipes_guard(struct kubelet *k, struct rpc_call *call, const struct state_files *files)
 {
     struct pipes *p = kvs_calloc(1, sizeof *p);
-    char state[PATH_BYTES];
-    ARENA(arena);
-    bool has_state = read_state(config, &arena, state);
-    int fd = has_state ? inotify_init1(IN_NONBLOCK | IN_CLOEXEC) : -1;
+    int fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
 
-    if (has_state && fd < 0) {
+    if (fd < 0) {
         log_warn(k->log, "an exec session may lose input or output; raise the limits on inotify",
-                 LOG_STR("container", container), LOG_STR("reason", strerror(errno)));
+                 LOG_STR("reason", strerror(errno)));
     }
     if (fd < 0 || loop_ready_new(k->loop, fd, pipes_changed, p, &p->notify) != 0) {
         kvs_free(p);
@@ -447,13 +400,11 @@ struct pipes *pipes_guard(struct kubelet *k,
     loop_timer_init(k->loop, &p->resume, pipes_resume);
     loop_timer_init(k->loop, &p->notify_end, pipes_end_notify);
     loop_timer_start(&p->notify_end, START_MS);
-    (void)path_format(p->io, sizeof p->io, "%s/containers/%s/io", state, container);
-    (void)path_format(p->task, sizeof p->task, "%s/../io.containerd.runtime.v2.task/k8s.io/%s",
-                      state, container);
-    p->io_watch = inotify_add_watch(fd, p->io, IN_CREATE);
+    p->files = *files;
+    p->io_watch = inotify_add_watch(fd, p->files.io, IN_CREATE);
     /* With a shim that writes no pid files, the end of a command would never be seen. */
-    if (p->io_watch < 0 || noted_process(p, "init") == 0 ||
-        inotify_add_watch(fd, p->task, IN_CLOSE_WRITE | IN_MOVED_TO) < 0) {
+    if (p->io_watch < 0 || state_files_pid(files, "init") == 0 ||
+        inotify_add_watch(fd, p->files.task, IN_CLOSE_WRITE | IN_MOVED_TO) < 0) {
         pipes_release(p);
         return NULL;
     }

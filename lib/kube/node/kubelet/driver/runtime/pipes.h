@@ -10,17 +10,15 @@
 #ifndef KUBELET_PIPES_H
 #define KUBELET_PIPES_H
 
-#include "kube/node/kubelet/driver/kubelet.h"
+#include "kube/node/kubelet/driver/runtime/state_files.h"
 
 struct pipes;
 
 /* Guards each command that starts in the container from now on and may be the call's. `call` is the
- * relayed request and must outlive the result. `config` is containerd's verbose status. NULL if
- * that lacks the state directory or the setup fails; commands then run unguarded. */
-struct pipes *pipes_guard(struct kubelet *k,
-                          struct rpc_call *call,
-                          const Cri__StatusResponse *config,
-                          const char *container);
+ * relayed request and must outlive the result. NULL if the setup fails; commands then run
+ * unguarded. */
+struct pipes *
+pipes_guard(struct kubelet *k, struct rpc_call *call, const struct state_files *files);
 
 /* NULL is allowed. */
 void pipes_release(struct pipes *p);

@@ -8,6 +8,7 @@
 #include "kube/api/relay/params.h"
 #include "kube/api/relay/relay.h"
 #include "kube/object/rest/query.h"
+#include "kube/node/kubelet/driver/runtime/attachment.h"
 #include "kube/node/kubelet/driver/runtime/pipes.h"
 #include "kube/node/kubelet/driver/server/serve.h"
 
@@ -17,15 +18,17 @@ struct forward {
     struct kubelet *kubelet;
     struct rpc_call *call;
     const char *url;       /* the streaming URL; in the call's arena */
-    const char *container; /* of an exec with input, in the call's arena; else NULL */
+    const char *container; /* if the session gets a guard; in the call's arena */
     const char *sandbox;   /* of a port-forward over SPDY, in the call's arena; else NULL */
-    bool is_command;       /* an exec or attach */
+    enum cri_method method;
     struct pipes *pipes;
+    struct attachment *attachment;
 };
 
 static void forward_free(struct forward *p)
 {
     pipes_release(p->pipes);
+    attachment_release(p->attachment);
     kvs_free(p);
 }
 
@@ -86,7 +89,9 @@ static int pass_on(struct forward *p)
         relay_request_end(&request, p->call);
         options.target = &target;
         options.request = buf_view(&request);
-        options.pings = p->is_command ? relay_pings_new(rpc_http_wants_websocket(p->call)) : NULL;
+        options.pings = p->method != CRI_PORT_FORWARD
+                            ? relay_pings_new(rpc_http_wants_websocket(p->call))
+                            : NULL;
         options.resets = p->sandbox != NULL ? relay_resets_new(p->sandbox) : NULL;
         err = relay_start(p->call, &options, &owner);
         if (err != 0) {
@@ -113,13 +118,18 @@ static void forward_begin(struct forward *p)
 static void forward_configured(void *ctx, const struct cri_result *result)
 {
     struct forward *p = ctx;
+    struct state_files files;
 
     if (p->kubelet->stopping) {
         forward_free(p); /* closing the server has ended the call */
         return;
     }
-    if (result->answer != NULL) {
-        p->pipes = pipes_guard(p->kubelet, p->call, result->answer, p->container);
+    if (result->answer != NULL && state_files_find(result->answer, p->container, &files)) {
+        if (p->method == CRI_ATTACH) {
+            p->attachment = attachment_guard(p->kubelet, p->call, &files);
+        } else {
+            p->pipes = pipes_guard(p->kubelet, p->call, &files);
+        }
     }
     forward_begin(p);
 }
@@ -163,7 +173,7 @@ static void pass(const struct serve_request *r,
     p->call = r->call;
     p->container = container != NULL ? copy_text(r->call, container) : NULL;
     p->sandbox = sandbox != NULL ? copy_text(r->call, sandbox) : NULL;
-    p->is_command = method != CRI_PORT_FORWARD;
+    p->method = method;
     runtime_call(r->kubelet, method, request, forward_answered, p);
 }
 
@@ -284,7 +294,7 @@ void serve_attach(const struct serve_request *r)
                                   .stderr = wants_stderr(r)};
 
     if (request.container_id != NULL && asked_streams(r)) {
-        pass(r, CRI_ATTACH, &request, NULL, NULL);
+        pass(r, CRI_ATTACH, &request, request.container_id, NULL);
     }
 }
 
