@@ -251,14 +251,13 @@ void pod_step(struct pod *p)
         p->doubts_sandbox || !admit_pod(p)) {
         return;
     }
-    if (p->spares_sandbox && !kubelet_worker_runs_whole(p->worker)) {
-        p->spares_sandbox = false; /* no container could be started in it */
-        kubelet_worker_see_sandbox(p->worker, p->worker->sandbox_id, NULL, 0, false, now_ms);
-    }
     if (p->worker->deleting || p->worker->over) {
         carry_abandon_pulls(p);
         nfs_cancel(p);
         external_cancel(p);
+    } else if (p->spares_sandbox && !kubelet_worker_runs_whole(p->worker)) {
+        p->spares_sandbox = false; /* no container could be started in it */
+        kubelet_worker_see_sandbox(p->worker, p->worker->sandbox_id, NULL, 0, false, now_ms);
     }
     resize_step(p);
     health_show(p);

@@ -23,10 +23,7 @@ enum {
     PAUSE_MS = 3000,    /* input then resumes, in case the command was another call's */
     PATIENCE_MS = 1000, /* for each step, if the command may be another call's */
 };
-enum {
-    HANDSHAKE_BYTES = 4096, /* containerd sends less before a command has output */
-    UNSENT_MAX = 64 << 20,  /* more than the buffers of a connection hold */
-};
+enum { HANDSHAKE_BYTES = 4096 }; /* containerd sends less before a command has output */
 
 /* A directory of pipes, and the process that uses them. */
 struct command {
@@ -56,8 +53,6 @@ struct pipes {
     unsigned n_seen;      /* commands with input; one of them is the call's own */
     struct loop_timer resume;
     bool paused;
-    uint64_t paused_at_bytes;
-    uint64_t received_bytes; /* at the last check during the pause */
 };
 
 static void command_let_go(struct command *c)
@@ -122,36 +117,18 @@ static bool command_is_first(const struct command *c)
     return false;
 }
 
-/* Whether output has arrived for the call since `*received_bytes`, or waits for its client. */
-static bool pipes_is_busy(const struct pipes *p, uint64_t *received_bytes)
-{
-    uint64_t before = *received_bytes;
-    bool waits;
-
-    *received_bytes = relay_received(p->call, &waits);
-    return waits || *received_bytes != before;
-}
-
 static void pipes_resume(struct loop_timer *t)
 {
     struct pipes *p = container_of(t, struct pipes, resume);
+    bool waits;
 
-    if (pipes_is_busy(p, &p->received_bytes) &&
-        p->received_bytes - p->paused_at_bytes < UNSENT_MAX) {
-        loop_timer_start(&p->resume, DRAIN_MS); /* containerd may still have output to send */
+    (void)relay_received(p->call, &waits);
+    if (waits) {
+        loop_timer_start(&p->resume, PAUSE_MS); /* containerd may still have output to send */
     } else {
         p->paused = false;
         relay_pause_input(p->call, false);
     }
-}
-
-static void pipes_pause(struct pipes *p)
-{
-    (void)pipes_is_busy(p, &p->received_bytes);
-    p->paused_at_bytes = p->received_bytes;
-    p->paused = true;
-    relay_pause_input(p->call, true);
-    loop_timer_start(&p->resume, PAUSE_MS);
 }
 
 /* containerd closes the connection soon after the outputs end. If input is unread then, or arrives
@@ -159,7 +136,7 @@ static void pipes_pause(struct pipes *p)
  * output is forwarded first, then the input is paused and drained, and only then the outputs end.
  *
  * A call must not hold back another call's command for long, since its client may be waiting for
- * that one. If the command may be another's, the pause protects the output that is still unsent. */
+ * that one to end. If the command may be another's, the pause protects the unsent output. */
 static void command_settle(struct loop_timer *t)
 {
     struct command *c = container_of(t, struct command, settle);
@@ -169,8 +146,11 @@ static void command_settle(struct loop_timer *t)
     bool has_input = c->drained || relay_is_sending(p->call);
 
     if (!c->has_paused) {
-        bool is_busy = pipes_is_busy(p, &c->received_bytes);
+        bool waits;
+        uint64_t received_bytes = relay_received(p->call, &waits);
+        bool is_busy = waits || received_bytes != c->received_bytes;
 
+        c->received_bytes = received_bytes;
         if (command_has_output(c)) {
             c->step_ms = now_ms;
             loop_timer_start(&c->settle, DRAIN_MS);
@@ -180,10 +160,11 @@ static void command_settle(struct loop_timer *t)
             loop_timer_start(&c->settle, SETTLE_MS);
             return;
         }
-        if (is_busy || (has_input && command_is_first(c))) {
-            c->has_paused = is_patient = true;
+        if (waits || (has_input && command_is_first(c))) {
+            c->has_paused = p->paused = is_patient = true;
             c->step_ms = now_ms;
-            pipes_pause(p);
+            relay_pause_input(p->call, true);
+            loop_timer_start(&p->resume, PAUSE_MS);
         }
     }
     if (c->has_paused && p->paused && has_input && is_patient) {
