@@ -75,6 +75,7 @@ static void copy_ended(struct copy *c)
     struct streams *s = c->owner;
 
     if (s->has_terminal && c == &s->copies[STREAM_IN]) {
+        s->copies[STREAM_OUT].is_hurried = true;
         copy_finish(&s->copies[STREAM_OUT]);
     }
     check_drained(s);
