@@ -107,5 +107,8 @@ bool health_wait_node(const struct host *h, struct api *api)
     while ((problem = access_node_problem(api_get(api, path), last_restart_s())) != NULL &&
            deadline_pause(&deadline)) {
     }
-    return problem == NULL || fail("the node %s is not Ready: %s", h->name, problem);
+    if (problem != NULL) {
+        return fail("the node %s is not Ready: %s", h->name, problem);
+    }
+    return files_remove(KUBELET_RESTART); /* a restore may bring back an earlier report */
 }

@@ -16,7 +16,7 @@ const char *health_judge(enum component_id id, struct api_response r, unsigned t
 const char *health_reason(struct api_response r);
 /* Waits for up to a minute, or until it has crashed three times. Prints the end of its log. */
 bool health_wait(enum component_id id);
-/* Call this before the kubelet is restarted, so that its earlier reports no longer count. */
+/* Call this before the kubelet is started, so that its earlier reports no longer count. */
 bool health_expect_report(void);
 /* Waits until the kubelet has reported that this machine's node is Ready. */
 bool health_wait_node(const struct host *h, struct api *api);

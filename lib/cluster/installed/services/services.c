@@ -206,7 +206,8 @@ static bool service_update(enum component_id id, const struct host *h, bool star
     if (is_outdated(id, h)) {
         ok = check_component(h, id) && services_restart(id, h);
     } else if (start) {
-        ok = manager_start(id);
+        ok = (id != COMPONENT_KUBELET || manager_pid(id) != 0 || health_expect_report()) &&
+             manager_start(id);
     } else {
         return true;
     }
