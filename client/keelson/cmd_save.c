@@ -36,7 +36,10 @@ static bool save_running(struct cluster *c, const char *folder)
     ok = saved_write(c, folder);
     activity_set("Start the cluster again");
     resumed_s = time(NULL);
-    return pause_end(c, pause) && local_nodes_await(c, resumed_s) && ok;
+    if (pause_end(c, pause) && local_nodes_await(c, resumed_s)) {
+        return ok;
+    }
+    return ok && fail("the copy in %s is complete, but the cluster is not ready again", folder);
 }
 
 static bool save(struct cluster *c, const char *folder)

@@ -22,6 +22,7 @@
 #include "cluster/script/deadline.h"
 #include "cluster/script/files.h"
 #include "commands.h"
+#include "local_nodes.h"
 #include "nested_cgroups.h"
 #include "options.h"
 #include "outside_kubeconfig.h"
@@ -182,6 +183,10 @@ static int serve_start(struct serve *s)
         local_given.foreground = false;
         activity_begin("Start the cluster");
         status = start_command.run((const char *const[]){NULL}, 0);
+        /* The cause may be stored in the cluster, so that has to stay up for its repair. */
+        while (status == LOCAL_NODE_NOT_READY && serve_supervisor(s) != 0) {
+            status = local_nodes_await(s->c, cluster_started_s(s->c)) ? 0 : status;
+        }
         activity_end();
         exit(status);
     }
@@ -240,13 +245,13 @@ static bool serve_announce(struct serve *s)
 static int serve_run(struct serve *s)
 {
     int status = serve_start(s);
-    pid_t supervisor = serve_supervisor(s); /* it also runs if a node is not Ready */
+    pid_t supervisor = status == 0 ? serve_supervisor(s) : 0;
     bool has_failed;
 
     if (supervisor <= 0) {
         return s->is_stopping ? 0 : status != 0 ? status : 1;
     }
-    has_failed = !s->is_stopping && (status != 0 || !serve_announce(s) || serve_logs(s) < 0);
+    has_failed = !s->is_stopping && (!serve_announce(s) || serve_logs(s) < 0);
     do {
         if (s->is_stopping || has_failed) {
             (void)kill(supervisor, SIGTERM);

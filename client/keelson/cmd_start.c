@@ -1,6 +1,5 @@
 /* keelson start: settles the cluster's options, has it launched, and says how to use it. */
 #include <stdio.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "cluster/local/caller.h"
@@ -29,8 +28,7 @@ enum { USABLE_WAIT_MS = 120000 };
 
 struct start {
     struct launch launch;
-    uint64_t began_ms; /* monotonic */
-    int64_t began_s;   /* since 1970 */
+    uint64_t began_ms;
     unsigned earlier_port;
     const char *merge_into; /* NULL: no merge */
 };
@@ -113,7 +111,7 @@ static int start_announce(struct launch *l)
     int status;
 
     cluster_load(c); /* a rootless cluster has saved its settings itself */
-    has_nodes = local_nodes_await(c, s->began_s);
+    has_nodes = local_nodes_await(c, cluster_started_s(c));
     if (c->options.is_throwaway ? !has_nodes || !start_await_account(c) : cluster_pid(c) == 0) {
         return 1;
     }
@@ -129,7 +127,7 @@ static int start_announce(struct launch *l)
         (void)printf("Ctrl-C stops it.\n");
     }
     (void)fflush(stdout);
-    return has_nodes ? status : 1;
+    return has_nodes || status != 0 ? status : LOCAL_NODE_NOT_READY;
 }
 
 /* --- a cluster that runs already -------------------------------------------------------------- */
@@ -217,8 +215,8 @@ static int start_again(struct cluster *c, const struct start_wanted *wanted, con
                    c->dir, text_joined(changes, ", "));
         return 1;
     }
-    if (!local_nodes_await(c, 0)) {
-        return 1;
+    if (!local_nodes_await(c, cluster_started_s(c))) {
+        return LOCAL_NODE_NOT_READY;
     }
     (void)printf("The cluster is already running at https://127.0.0.1:%u%s.\n", c->saved.port,
                  wanted->from != NULL ? ", so --from is not used" : "");
@@ -301,7 +299,6 @@ int cmd_start(struct cluster *c, const struct start_wanted *wanted)
 {
     struct start s = {.launch = {c, wanted->foreground, start_announce},
                       .began_ms = deadline_now_ms(),
-                      .began_s = time(NULL),
                       .merge_into = wanted->merge ? kubeconfig_of_user(c) : NULL};
     enum roster_entry entry = roster_enter(c);
 
@@ -356,11 +353,11 @@ static const struct flag flags[] = {
 const struct subcommand start_command = {
     .name = "start",
     .summary = "start a cluster and show how to use it",
-    .description =
-        "Starts the cluster, and creates it first if needed. Returns when all components "
-        "are ready. Nodes run containers if this machine can; otherwise they simulate "
-        "pods. If a node with containers is not Ready within two minutes, the exit status is "
-        "1, and the cluster keeps running.",
+    .description = "Starts the cluster, and creates it first if needed. Returns when all "
+                   "components are ready. Nodes run containers if this machine can; otherwise "
+                   "they simulate pods. If a node with containers is not Ready within two "
+                   "minutes, it prints why, and the cluster keeps running. The exit status is "
+                   "then 4, except with --foreground.",
     LOCAL_SHOWING(flags, "dir foreground merge unless-running " START_SHOWN),
     .need = NEED_LOCAL,
     .instead = "use keelson init",

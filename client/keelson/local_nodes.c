@@ -1,21 +1,37 @@
 #include "local_nodes.h"
 
+#include <string.h>
+
 #include "cluster/installed/identity/access.h"
+#include "cluster/plan/user_flags.h"
 #include "cluster/script/activity.h"
 #include "cluster/script/deadline.h"
 
 enum { WAIT_MS = 120000 };
 
+/* Otherwise the user creates them, after the start. */
+static bool registers_nodes(const struct cluster *c)
+{
+    const char *value =
+        user_flags_get(cluster_plan_settings(c).flags, COMPONENT_KUBELET, "register-node");
+
+    return value == NULL || strspn(value, "0fF") == 0;
+}
+
 static const char *
 node_problem(const struct cluster *c, struct api *api, unsigned number, int64_t since_s)
 {
     char name[CLUSTER_NAME_MAX];
+    struct api_response node;
     bool has_started = false;
 
-    cluster_machine(c, number, name);
     (void)cluster_machine_pid(c, number, &has_started);
-    return has_started ? access_node_problem(api_get(api, textf("/api/v1/nodes/%s", name)), since_s)
-                       : "its programs have not started";
+    if (!has_started) {
+        return "its programs have not started";
+    }
+    cluster_machine(c, number, name);
+    node = api_get(api, textf("/api/v1/nodes/%s", name));
+    return node.code == 404 && !registers_nodes(c) ? NULL : access_node_problem(node, since_s);
 }
 
 bool local_node_await(const struct cluster *c, unsigned number, int64_t since_s)

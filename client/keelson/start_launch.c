@@ -20,6 +20,7 @@
 #include "cluster/local/variables.h"
 #include "cluster/script/activity.h"
 #include "commands.h"
+#include "local_nodes.h"
 
 #define READY "ready"
 
@@ -261,7 +262,9 @@ static int start_apart(struct start *s, bool rootless)
         return 1;
     }
     status = s->launch->announce(s->launch);
-    return s->launch->foreground ? start_stay(pid) : status;
+    return s->launch->foreground && (status == 0 || status == LOCAL_NODE_NOT_READY)
+               ? start_stay(pid)
+               : status;
 }
 
 int start_launch(struct launch *l)

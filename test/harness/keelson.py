@@ -50,6 +50,11 @@ class LocalCluster:
             raise AssertionError(f"{' '.join(done.args)}: exit status {done.returncode}\n{done.stdout}{done.stderr}")
         return done.stdout if check else done.stdout + done.stderr
 
+    def begin(self, command, *arguments):
+        """Does not wait for the command. Its standard error goes to its standard output."""
+        return subprocess.Popen([f"{self.bindir}/keelson", command, "--dir", self.dir, *arguments], env=self.env, text=True,
+                                stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+
     def start(self):
         self.keelson("start", *self.flags)
 

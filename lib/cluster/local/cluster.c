@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/assert.h"
@@ -177,7 +178,19 @@ int cluster_lock(const struct cluster *c)
         (void)close(fd);
         return -1;
     }
+    if (fd >= 0) {
+        (void)futimens(fd, NULL);
+    }
     return fd;
+}
+
+int64_t cluster_started_s(const struct cluster *c)
+{
+    struct stat lock;
+
+    return stat(textf("%s/lock", c->run_dir), &lock) == 0 && lock.st_mtime <= time(NULL)
+               ? lock.st_mtime
+               : 0;
 }
 
 bool cluster_is_gone(const struct cluster *c, int lock)

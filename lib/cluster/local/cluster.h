@@ -206,6 +206,8 @@ pid_t cluster_machine_pid(const struct cluster *c, unsigned number, bool *ret_re
 /* Becomes the one who runs it, and returns the lock's descriptor. -1 if somebody else does. That
  * process must not ask for the pid, which would release the lock. */
 int cluster_lock(const struct cluster *c);
+/* When the lock was last taken, in seconds since 1970. 0 if the clock has been set back since. */
+int64_t cluster_started_s(const struct cluster *c);
 /* Whether the directory with this lock has been deleted or moved. Uses no scratch memory. */
 bool cluster_is_gone(const struct cluster *c, int lock);
 
