@@ -123,6 +123,7 @@ scenario(
         const stored = k(`get --raw /apis/${group}/v1/namespaces/${ns}/boats/ark`);
         assert.match(stored, /\[9007199254740993,420,true\]/);
         await click("Scale");
+        await until(() => page.getByLabel("Replicas").inputValue());
         const asked = page.waitForRequest((request) => !!request.postData()?.includes('\\"spec\\":{\\"crew\\":8}'));
         await page.getByLabel("Replicas").fill("8");
         await asked;
