@@ -259,7 +259,9 @@ def a_member_whose_address_was_taken_joins_again(server: str) -> None:
 
 @scenario
 def three_stay_if_all_leave_at_once(server: str) -> None:
-    for _ in range(rounds(2)):
+    """If the leader stops first, nobody can remove a member, and all stay. Such a round does not count."""
+    wanted = rounds(2)
+    for _ in range(5 * wanted):
         with Cluster(server, 0) as c:
             group = group_of(c, 6, "--voters=3", "--leave-on-stop")
             for peer in group:
@@ -269,7 +271,11 @@ def three_stay_if_all_leave_at_once(server: str) -> None:
             equal([peer.stop() for peer in group], [0] * 6)
             start_all(group)
             left = sum(os.path.exists(f"{peer.data_dir}/store.removed") for peer in group)
-            assert 1 <= left <= 3, f"{left} have left"
+            assert left <= 3, f"{left} have left"
+        wanted -= left > 0
+        if wanted == 0:
+            return
+    raise AssertionError("in most rounds no member has left")
 
 
 @scenario
