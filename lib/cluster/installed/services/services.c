@@ -177,6 +177,7 @@ bool services_check(const struct host *h)
 bool services_restart(enum component_id id, const struct host *h)
 {
     struct kvs_view stamp = view_str(stamp_of(id, h));
+    bool is_noted;
 
     /* This process may be the agent's child, and end with it. */
     if (id == COMPONENT_AGENT) {
@@ -186,8 +187,9 @@ bool services_restart(enum component_id id, const struct host *h)
     if (id == COMPONENT_CONTAINERD && !files_exists(stamp_path(id))) {
         return manager_restart(id, false) && files_write(stamp_path(id), stamp, 0600);
     }
-    return (id != COMPONENT_KUBELET || health_expect_report()) && manager_restart(id, true) &&
-           files_write(stamp_path(id), stamp, 0600);
+    /* A full disk must not keep the kubelet from starting, since it is the one that makes room. */
+    is_noted = id != COMPONENT_KUBELET || health_expect_report();
+    return manager_restart(id, true) && is_noted && files_write(stamp_path(id), stamp, 0600);
 }
 
 /* A store that is still a learner is never healthy. */
@@ -206,8 +208,8 @@ static bool service_update(enum component_id id, const struct host *h, bool star
     if (is_outdated(id, h)) {
         ok = check_component(h, id) && services_restart(id, h);
     } else if (start) {
-        ok = (id != COMPONENT_KUBELET || manager_pid(id) != 0 || health_expect_report()) &&
-             manager_start(id);
+        ok = id != COMPONENT_KUBELET || manager_pid(id) != 0 || health_expect_report();
+        ok = manager_start(id) && ok;
     } else {
         return true;
     }
