@@ -8,7 +8,7 @@ import subprocess
 
 from harness.bench import listens
 from harness.kube import STEP_S, ApiServer
-from harness.processes import free_ports
+from harness.processes import free_ports, wait_until
 
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases"
 VERSIONED = ("kube-apiserver", "kube-controller-manager", "cloud-controller-manager", "kube-scheduler", "kube-proxy", "kube-dns",
@@ -212,3 +212,13 @@ def case_dns(b):
     b.until(lambda: listens("127.0.0.1", port), "its port")
     b.stop_all()
     assert os.path.getsize(f"{b.folder}/log") == 0, b.logs()
+
+
+def case_dns_stops_just_after_its_start(b):
+    """The signal has to arrive around its first wait for events, which takes several tries."""
+    port = free_ports(1)[0]
+    corefile = b.write("Corefile", ". {\n  bind 127.0.0.1\n}\n")
+    for _ in range(100):
+        b.start("kube-dns", f"--conf={corefile}", f"--dns.port={port}", "--log-level=error")
+        wait_until(lambda: listens("127.0.0.1", port), STEP_S, "its port", 0.0002)
+        b.stop_all()
