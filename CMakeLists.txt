@@ -29,7 +29,7 @@ endif()
 
 if(PROJECT_IS_TOP_LEVEL)
   include(KeelsonStatic) # the target property KVS_STATIC_LIBRARIES
-  include(KeelsonRare)   # KVS_RARE_SCRIPT
+  include(KeelsonLayout) # KVS_LAYOUT_OPTIONS
   include(KeelsonRuntime)
   enable_testing()
 endif()

@@ -11,20 +11,9 @@ add_library(keelson-servers SHARED on_demand.c)
 set_source_files_properties(on_demand.c PROPERTIES COMPILE_DEFINITIONS GZIP_WITH_${KVS_GZIP})
 set_target_properties(keelson-servers PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${to}/lib/keelson INSTALL_RPATH "$ORIGIN"
   KVS_STATIC_LIBRARIES "OPENSSL;YAML;XXHASH;SODIUM;PCRE2;ZLIB;PROTOBUFC")
-target_link_options(keelson-servers PRIVATE
-  -Wl,--version-script=${here}/exports.map,-T,${KVS_RARE_SCRIPT},-z,defs,--as-needed,--gc-sections,--disable-new-dtags
-  ${KVS_PACKED_RELOCATIONS})
-
-# Code is laid out in the order in which the linker takes it from archives. What a worker does not run is in an archive after
-# all others, so it and the modules that only it needs follow the worker's code.
-add_library(later STATIC)
-target_link_libraries(later PRIVATE kvs_options)
-add_dependencies(keelson-servers later)
-set_property(TARGET keelson-servers PROPERTY LINK_DEPENDS
-  $<TARGET_FILE:later> ${here}/exports.map ${KVS_RARE_SCRIPT} ${KVS_ARCHIVE_STAMP})
-string(REPLACE <LINK_LIBRARIES> "-Wl,--start-group <LINK_LIBRARIES> server/combined/liblater.a -Wl,--end-group"
-  CMAKE_C_CREATE_SHARED_LIBRARY "${CMAKE_C_CREATE_SHARED_LIBRARY}")
-target_link_options(keelson-servers PRIVATE -Wl,-u,agent_run) # the part of keelson that a worker runs
+target_link_options(keelson-servers PRIVATE -Wl,--version-script=${here}/exports.map,-z,defs,--as-needed,--disable-new-dtags
+  ${KVS_LAYOUT_OPTIONS} ${KVS_PACKED_RELOCATIONS} -Wl,-Map,${CMAKE_CURRENT_BINARY_DIR}/servers.map)
+set_property(TARGET keelson-servers PROPERTY LINK_DEPENDS ${here}/exports.map ${KVS_LAYOUT_SCRIPT} ${KVS_ARCHIVE_STAMP})
 
 add_custom_target(combined)
 foreach(program keelson kubelet kube-proxy kvstored kube-apiserver kube-controller-manager kube-scheduler)
@@ -32,17 +21,10 @@ foreach(program keelson kubelet kube-proxy kvstored kube-apiserver kube-controll
   get_target_property(folder ${program} SOURCE_DIR)
   get_target_property(libraries ${program} LINK_LIBRARIES)
   target_compile_options(${program} PRIVATE -fPIC)
-  set(objects "$<FILTER:$<TARGET_OBJECTS:${program}>,EXCLUDE,/main.c.o$>")
-  if(program MATCHES "kubelet|proxy")
-    target_sources(keelson-servers PRIVATE ${folder}/main.c ${objects})
-  else()
-    target_sources(later PRIVATE ${folder}/main.c ${objects})
-  endif()
+  target_sources(keelson-servers PRIVATE ${folder}/main.c "$<FILTER:$<TARGET_OBJECTS:${program}>,EXCLUDE,/main.c.o$>")
   set_source_files_properties(${folder}/main.c PROPERTIES COMPILE_DEFINITIONS "ENTRY=${entry};main=${entry}"
     COMPILE_OPTIONS "-include;${here}/entry.h")
-  target_link_libraries(later PRIVATE ${libraries})
   target_link_libraries(keelson-servers PRIVATE ${libraries})
-  target_link_options(keelson-servers PRIVATE -Wl,-u,${entry})
 
   add_executable(start-${program} start.c)
   set_target_properties(start-${program} PROPERTIES OUTPUT_NAME ${program} RUNTIME_OUTPUT_DIRECTORY ${to}/bin

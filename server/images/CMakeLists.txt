@@ -17,9 +17,9 @@ if(TARGET kube-dns AND NOT KVS_FUZZ)
   set_target_properties(image-dns PROPERTIES OUTPUT_NAME kube-dns RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}
     LINKER_LANGUAGE C KVS_STATIC_LIBRARIES "OPENSSL;NGHTTP2;UV;YAML;XXHASH")
   if(KVS_HARDEN)
-    target_link_options(image-dns PRIVATE -Wl,-T,${KVS_RARE_SCRIPT},--gc-sections ${KVS_PACKED_RELOCATIONS})
+    target_link_options(image-dns PRIVATE ${KVS_LAYOUT_OPTIONS} ${KVS_PACKED_RELOCATIONS})
   endif()
-  set_property(TARGET image-dns PROPERTY LINK_DEPENDS ${KVS_RARE_SCRIPT} ${KVS_ARCHIVE_STAMP})
+  set_property(TARGET image-dns PROPERTY LINK_DEPENDS ${KVS_LAYOUT_SCRIPT} ${KVS_ARCHIVE_STAMP})
   add_custom_command(
     OUTPUT ${images}
     COMMAND ${CMAKE_COMMAND} -E make_directory ${CMAKE_BINARY_DIR}/share/keelson
