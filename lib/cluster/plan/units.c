@@ -73,7 +73,7 @@ static const char *unit_fill(const struct unit *u, const char *type, bool is_pac
 static const char *const particulars[COMPONENT_COUNT] = {
     [COMPONENT_CONTAINERD] = "Environment=PATH=" HOST_CURRENT "/libexec/keelson:/usr/local/sbin:"
                              "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin\n"
-                             "Environment=GOGC=25 GODEBUG=disablethp=1,memprofilerate=0\n",
+                             "Environment=GOGC=15 GODEBUG=disablethp=1,memprofilerate=0\n",
     [COMPONENT_STORE] = "EnvironmentFile=" HOST_GENERATED "/store.env\n",
     [COMPONENT_PROXY] =
         "ExecStartPre=-+/bin/sh -c \"modprobe -qa br_netfilter nf_conntrack || :\"\n",
