@@ -112,5 +112,5 @@ SETS = {"ci": ALWAYS + SLOW, "postponed": SLOW, "nightly": SLOW + NIGHTLY, "rele
 
 # These check nothing, or they run checks of this table in another way.
 OTHER_TARGETS = ("help", "help-all", "run", "run-store", "build", "shipped", "install", "install-library", "clean", "deps",
-                 "format", "reference", "unit", "test-all", "earlier-packages", "tsan", "peers", "ci", "postponed", "nightly",
-                 "release-check")
+                 "format", "reference", "layout", "unit", "test-all", "earlier-packages", "tsan", "peers", "ci", "postponed",
+                 "nightly", "release-check")
