@@ -19,7 +19,17 @@ if(TARGET kube-dns AND NOT KVS_FUZZ)
   if(KVS_HARDEN)
     target_link_options(image-dns PRIVATE ${KVS_LAYOUT_OPTIONS} ${KVS_PACKED_RELOCATIONS})
   endif()
-  set_property(TARGET image-dns PROPERTY LINK_DEPENDS ${KVS_LAYOUT_SCRIPT} ${KVS_ARCHIVE_STAMP})
+  if(KVS_HARDEN AND YYJSON_SOURCE AND KVS_ARCHIVES MATCHES "libssl.*libnghttp2.*libuv.*libyaml.*libxxhash")
+    # The static C library makes the linker warn that lookups may load its plugins. The image has no plugins, and names none.
+    execute_process(COMMAND ${CMAKE_C_COMPILER} --sysroot=${CMAKE_SYSROOT}/ -print-file-name=libc.a
+      OUTPUT_VARIABLE libc OUTPUT_STRIP_TRAILING_WHITESPACE)
+    add_custom_command(OUTPUT libc.a COMMAND ${CMAKE_OBJCOPY} --remove-section=.gnu.warning.* ${libc} libc.a DEPENDS ${libc} VERBATIM)
+    target_sources(image-dns PRIVATE libc.a)
+    # Our modules also name shared libraries that kube-dns does not call. tools/program-images fails if one is needed after all.
+    target_link_options(image-dns PRIVATE -static-pie -L${CMAKE_CURRENT_BINARY_DIR} -Wl,-Bdynamic,--as-needed)
+    set_target_properties(image-dns PROPERTIES LINK_SEARCH_END_STATIC ON LINK_DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/libc.a)
+  endif()
+  set_property(TARGET image-dns APPEND PROPERTY LINK_DEPENDS ${KVS_LAYOUT_SCRIPT} ${KVS_ARCHIVE_STAMP})
   add_custom_command(
     OUTPUT ${images}
     COMMAND ${CMAKE_COMMAND} -E make_directory ${CMAKE_BINARY_DIR}/share/keelson
