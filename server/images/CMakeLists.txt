@@ -23,7 +23,8 @@ if(TARGET kube-dns AND NOT KVS_FUZZ)
     # The static C library makes the linker warn that lookups may load its plugins. The image has no plugins, and names none.
     execute_process(COMMAND ${CMAKE_C_COMPILER} --sysroot=${CMAKE_SYSROOT}/ -print-file-name=libc.a
       OUTPUT_VARIABLE libc OUTPUT_STRIP_TRAILING_WHITESPACE)
-    add_custom_command(OUTPUT libc.a COMMAND ${CMAKE_OBJCOPY} --remove-section=.gnu.warning.* ${libc} libc.a DEPENDS ${libc} VERBATIM)
+    add_custom_command(OUTPUT libc.a COMMAND ${CMAKE_OBJCOPY} --remove-section=.gnu.warning.* ${libc} libc.a
+      DEPENDS ${libc} VERBATIM)
     target_sources(image-dns PRIVATE libc.a)
     # Our modules also name shared libraries that kube-dns does not call. tools/program-images fails if one is needed after all.
     target_link_options(image-dns PRIVATE -static-pie -L${CMAKE_CURRENT_BINARY_DIR} -Wl,-Bdynamic,--as-needed)
