@@ -28,6 +28,7 @@ def limited(machine: Machine, size: int) -> Iterator[None]:
         stat = dict(line.split() for line in (group / "memory.stat").read_text().splitlines())
         sizes = {"MemTotal": size, "MemFree": size - int((group / f"memory.{usage}").read_text()),
                  "Active(file)": int(stat[f"{total}active_file"]), "Inactive(file)": int(stat[f"{total}inactive_file"])}
+        sizes["MemAvailable"] = sizes["MemFree"] + sizes["Active(file)"] + sizes["Inactive(file)"]
         return "".join(f"{name}: {value >> 10:9} kB\n" for name, value in sizes.items())
 
     def refresh() -> None:

@@ -93,6 +93,11 @@ void machine_processes(int64_t *ret_available, int64_t *ret_most)
     *ret_available = slash != NULL ? *ret_most - strtoll(slash + 1, NULL, 10) : *ret_most;
 }
 
+int64_t machine_available_bytes(void)
+{
+    return memory_line("MemAvailable:");
+}
+
 int64_t machine_began_ms(void)
 {
     char value[MACHINE_TEXT_MAX];

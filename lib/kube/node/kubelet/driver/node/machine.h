@@ -54,6 +54,9 @@ void machine_paging(struct kubelet_cgroup_usage *ret_usage);
 /* The boot time, in milliseconds since 1970. */
 int64_t machine_began_ms(void);
 
+/* The kernel's estimate of the memory that new processes can have; 0 if it cannot be read. */
+int64_t machine_available_bytes(void);
+
 /* The CPU and memory usage of the whole machine. */
 void machine_usage(struct kubelet_usage *ret_usage);
 

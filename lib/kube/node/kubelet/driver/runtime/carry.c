@@ -853,7 +853,7 @@ static void work_references_fetched(struct references_wait *wait)
     if (kubelet_of(w)->stopping) {
         work_fail(w, NULL, "the kubelet is stopping");
     } else if (w->what == KUBELET_RUN_SANDBOX) {
-        shims_take_turn(w->pod, &w->turn, true, work_has_turn);
+        shims_take_turn(w->pod, &w->turn, w->what, work_has_turn);
     } else if (w->what == KUBELET_PULL_IMAGE) {
         providers_ask(w->pod, w->image, &w->providers, providers_asked);
     } else if (w->what == KUBELET_LOOK_IMAGE) {
@@ -910,7 +910,7 @@ static void work_begin(struct work *w)
     } else if (w->what == KUBELET_LOOK_IMAGE) {
         work_ask_image(w, image_known);
     } else if (w->what == KUBELET_START || w->what == KUBELET_STOP_SANDBOX) {
-        shims_take_turn(w->pod, &w->turn, false, work_has_turn);
+        shims_take_turn(w->pod, &w->turn, w->what, work_has_turn);
     } else if (w->what == KUBELET_REMOVE) {
         runtime_call(kubelet_of(w), CRI_REMOVE, CRI_CONTAINER(w->id), container_removed, w);
     } else if (w->what == KUBELET_POST_START) {

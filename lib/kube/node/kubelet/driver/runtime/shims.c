@@ -3,13 +3,16 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "kube/node/kubelet/driver/node/machine.h"
 #include "kube/object/json/fields.h"
 
 #define GROUP "io.containerd.runc.v2.group"
 
 enum {
     PATIENCE_MS = 30000,
-    JOINS_MAX = 1000, /* a shim was not written to outlive countless pods */
+    JOINS_MAX = 1000,           /* a shim was not written to outlive countless pods */
+    BYTES_PER_START = 24 << 20, /* several times its need, so that the page cache is spared */
+    STARTS_LEAST = 2,
 };
 
 struct shim {
@@ -112,8 +115,26 @@ void shims_annotate(const struct pod *p, struct arena *arena, Cri__PodSandboxCon
 
 /* --- turns ------------------------------------------------------------------------------------ */
 
+static bool makes_sandbox(const struct shim_turn *t)
+{
+    return t->what == KUBELET_RUN_SANDBOX;
+}
+
+/* A stop frees memory, so it does not wait for any. */
+static bool waits_for_memory(const struct shim_turn *t, int64_t available_bytes)
+{
+    int64_t n = 0;
+
+    LIST_FOREACH(it, &t->pod->kubelet->runtime.turns)
+    {
+        n++;
+    }
+    return t->what != KUBELET_STOP_SANDBOX && n >= STARTS_LEAST &&
+           n >= available_bytes / BYTES_PER_START;
+}
+
 /* A namespace has a turn for each CPU. More would only add to the memory of runc's processes. */
-static bool must_wait(const struct shim_turn *t)
+static bool waits_for_shim(const struct shim_turn *t)
 {
     const struct kubelet *k = t->pod->kubelet;
     unsigned n = 0;
@@ -121,10 +142,10 @@ static bool must_wait(const struct shim_turn *t)
     LIST_FOREACH(it, &k->runtime.turns)
     {
         const struct shim_turn *other = list_entry(it, struct shim_turn, node);
-        bool makes_shim = other->makes_sandbox && other->pod->shim == NULL;
+        bool makes_shim = makes_sandbox(other) && other->pod->shim == NULL;
 
-        if (are_neighbours(t->pod, other->pod) &&
-            (++n >= k->node.machine.cpus || (makes_shim && t->makes_sandbox))) {
+        if (t->may_share && other->may_share && are_neighbours(t->pod, other->pod) &&
+            (++n >= k->node.machine.cpus || (makes_shim && makes_sandbox(t)))) {
             return true;
         }
     }
@@ -133,15 +154,17 @@ static bool must_wait(const struct shim_turn *t)
 
 void shims_advance(struct kubelet *k)
 {
+    int64_t available_bytes = list_empty(&k->runtime.waiting_turns) ? 0 : machine_available_bytes();
+
     LIST_FOREACH_SAFE(it, after, &k->runtime.waiting_turns)
     {
         struct shim_turn *t = list_entry(it, struct shim_turn, node);
         struct shim *s;
 
-        if (!k->stopping && must_wait(t)) {
+        if (!k->stopping && (waits_for_memory(t, available_bytes) || waits_for_shim(t))) {
             continue;
         }
-        s = t->makes_sandbox ? find_shim(t->pod) : NULL;
+        s = t->may_share && makes_sandbox(t) ? find_shim(t->pod) : NULL;
         if (s != NULL) {
             s->n_pods++;
             s->joins_left--;
@@ -159,7 +182,7 @@ static void lose_patience(struct loop_timer *timer)
     struct shim_turn *t = container_of(timer, struct shim_turn, patience);
 
     failure_note(t->pod->kubelet, "SlowStart", t->pod->worker->name,
-                 "the runtime has not answered; new pods get another shim");
+                 "the runtime has not answered; other pods no longer wait for this one");
     if (t->pod->shim != NULL) {
         t->pod->shim->joins_left = 0;
     }
@@ -169,22 +192,18 @@ static void lose_patience(struct loop_timer *timer)
 
 void shims_take_turn(struct pod *p,
                      struct shim_turn *t,
-                     bool makes_sandbox,
+                     enum kubelet_do what,
                      void (*go)(struct shim_turn *t))
 {
     struct kubelet *k = p->kubelet;
 
-    if (makes_sandbox) {
+    *t = (struct shim_turn){.pod = p, .what = what, .may_share = may_share(p), .go = go};
+    if (makes_sandbox(t)) {
         shims_leave(p);
     }
-    if (!may_share(p)) {
-        go(t);
-        return;
-    }
-    *t = (struct shim_turn){.pod = p, .makes_sandbox = makes_sandbox, .go = go};
     loop_timer_init(k->loop, &t->patience, lose_patience);
     /* Pods that have begun are finished first. */
-    (makes_sandbox ? list_push_back : list_push_front)(&k->runtime.waiting_turns, &t->node);
+    (makes_sandbox(t) ? list_push_back : list_push_front)(&k->runtime.waiting_turns, &t->node);
     shims_advance(k);
 }
 
@@ -197,9 +216,12 @@ void shims_end_turn(struct shim_turn *t, const struct kubelet_answer *answer)
     }
     list_remove(&t->node);
     loop_timer_stop(&t->patience);
-    if (t->makes_sandbox && !answer->ok) {
+    if (!t->may_share || !makes_sandbox(t)) {
+        return;
+    }
+    if (!answer->ok) {
         release_shim(p);
-    } else if (t->makes_sandbox && p->shim == NULL) {
+    } else if (p->shim == NULL) {
         p->shim = kvs_malloc(sizeof *p->shim);
         *p->shim =
             (struct shim){.group = kvs_strdup(answer->id), .n_pods = 1, .joins_left = JOINS_MAX};

@@ -2,7 +2,10 @@
  *
  * A shim creates one container at a time and answers nothing meanwhile, so these pods take turns to
  * start containers, and to start and stop sandboxes. Nothing is stored: a restarted kubelet fills
- * new shims. */
+ * new shims.
+ *
+ * Each start also runs runc, which takes several megabytes for a moment. So all pods take turns to
+ * start while the machine has little memory available. */
 #ifndef KUBELET_SHIMS_H
 #define KUBELET_SHIMS_H
 
@@ -10,18 +13,19 @@
 
 /* Caller's storage; all zero at first. */
 struct shim_turn {
-    struct pod *pod; /* NULL: no turn was needed */
+    struct pod *pod; /* NULL: no turn was taken */
     struct list node;
     struct loop_timer patience;
-    bool makes_sandbox;
+    enum kubelet_do what;
+    bool may_share;
     void (*go)(struct shim_turn *t);
 };
 
-/* `go` is called once, possibly before this returns, and must not end the turn itself. Hold the pod
- * until shims_end_turn. */
+/* `what` runs or stops a sandbox, or starts a container. `go` is called once, possibly before this
+ * returns, and must not end the turn itself. Hold the pod until shims_end_turn. */
 void shims_take_turn(struct pod *p,
                      struct shim_turn *t,
-                     bool makes_sandbox,
+                     enum kubelet_do what,
                      void (*go)(struct shim_turn *t));
 /* Call shims_advance once the worker has the answer too. */
 void shims_end_turn(struct shim_turn *t, const struct kubelet_answer *answer);
