@@ -395,11 +395,11 @@ install-library: library ## build and install only libkvstore, its headers and i
 combined: build ## build the servers as packages have them: one shared library, and launchers
 	@cmake --build --preset release --target combined -j $(JOBS)
 
-layout: need-deps ## renew the list of the code that running servers use, which saves memory; commit the result (root; ten minutes)
+layout: need-deps combined ## renew the list of the code that running servers use, which saves memory; commit the result (root; slow)
 	@$(call configure,quick)
 	@cmake --build --preset quick --target programs combined -j $(JOBS)
 	@rm -rf $(BUILD)/layout && tools/package --quick $(BUILD)/quick $(BUILD)/layout deb
-	@test/training/layout $(BUILD)/quick $(BUILD)/layout
+	@test/training/layout $(BUILD)/layout $(BUILD)/quick $(BUILD)/release
 
 PROFILE ?= $(BUILD)/profile.tgz
 TRAINED := kvstored kvctl kube-apiserver kube-scheduler kube-controller-manager hollow-nodes keelson
