@@ -120,14 +120,14 @@ static bool makes_sandbox(const struct shim_turn *t)
     return t->what == KUBELET_RUN_SANDBOX;
 }
 
-/* A stop frees memory, so it does not wait for any. */
+/* A stop frees memory, so it neither waits for any nor counts. */
 static bool waits_for_memory(const struct shim_turn *t, int64_t available_bytes)
 {
     int64_t n = 0;
 
     LIST_FOREACH(it, &t->pod->kubelet->runtime.turns)
     {
-        n++;
+        n += list_entry(it, struct shim_turn, node)->what != KUBELET_STOP_SANDBOX;
     }
     return t->what != KUBELET_STOP_SANDBOX && n >= STARTS_LEAST &&
            n >= available_bytes / BYTES_PER_START;
@@ -196,8 +196,13 @@ void shims_take_turn(struct pod *p,
                      void (*go)(struct shim_turn *t))
 {
     struct kubelet *k = p->kubelet;
+    bool shares = may_share(p);
 
-    *t = (struct shim_turn){.pod = p, .what = what, .may_share = may_share(p), .go = go};
+    if (what == KUBELET_STOP_SANDBOX && !shares) {
+        go(t);
+        return;
+    }
+    *t = (struct shim_turn){.pod = p, .what = what, .may_share = shares, .go = go};
     if (makes_sandbox(t)) {
         shims_leave(p);
     }
