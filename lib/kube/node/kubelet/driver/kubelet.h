@@ -555,7 +555,7 @@ struct identity_state {
 struct runtime_state {
     struct support support;
     struct list calls; /* calls.c */
-    struct list turns; /* shims.c */
+    struct list turns; /* runtime/turns.c */
     struct list waiting_turns;
     struct loop_timer hangs_timer;
     struct loop_timer timer;

@@ -11,6 +11,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/runtime/shims.h"
+#include "kube/node/kubelet/driver/runtime/turns.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/object/json/edit.h"
 #include "kube/object/meta/object_meta.h"
@@ -253,6 +254,7 @@ void pod_step(struct pod *p)
     }
     if (p->worker->deleting || p->worker->over) {
         carry_abandon_pulls(p);
+        pod_turns_abandon(p);
         nfs_cancel(p);
         external_cancel(p);
     } else if (p->spares_sandbox && !kubelet_worker_runs_whole(p->worker)) {

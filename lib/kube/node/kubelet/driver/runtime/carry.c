@@ -23,6 +23,7 @@
 #include "kube/node/kubelet/driver/dra/dra.h"
 #include "kube/node/kubelet/driver/runtime/pulls.h"
 #include "kube/node/kubelet/driver/runtime/shims.h"
+#include "kube/node/kubelet/driver/runtime/turns.h"
 #include "kube/node/kubelet/driver/volumes/local_device.h"
 
 enum {
@@ -52,7 +53,7 @@ struct work {
     struct references_wait wait;
     struct providers_query providers;
     struct pull pull;
-    struct shim_turn turn;
+    struct pod_turn turn;
     char *image; /* a copy, because the pod may get another meanwhile */
 };
 
@@ -79,13 +80,13 @@ static void work_end(struct work *w, struct kubelet_answer *answer)
 
     answer->what = w->what;
     answer->container = w->container;
-    shims_end_turn(&w->turn, answer);
+    pod_turn_end(&w->turn, answer);
     pod_release(p);
     if (!p->kubelet->stopping) {
         measures_answered(p, answer);
         pod_answer(p, answer);
     }
-    shims_advance(kubelet_of(w));
+    pod_turns_advance(kubelet_of(w));
     work_free(w);
 }
 
@@ -830,12 +831,15 @@ static void claims_prepared(void *ctx, const char *why)
     }
 }
 
-static void work_has_turn(struct shim_turn *turn)
+static void work_has_turn(struct pod_turn *turn)
 {
     struct work *w = container_of(turn, struct work, turn);
 
     if (kubelet_of(w)->stopping) {
         work_settle(w, KVS_E_UNAVAILABLE, NULL);
+    } else if (turn->abandoned) {
+        error_set(&w->error, KVS_E_CANCELED, "the pod has ended before its turn to start");
+        work_settle(w, KVS_E_CANCELED, NULL);
     } else if (w->what == KUBELET_RUN_SANDBOX) {
         work_run_sandbox(w);
     } else if (w->what == KUBELET_STOP_SANDBOX) {
@@ -853,7 +857,7 @@ static void work_references_fetched(struct references_wait *wait)
     if (kubelet_of(w)->stopping) {
         work_fail(w, NULL, "the kubelet is stopping");
     } else if (w->what == KUBELET_RUN_SANDBOX) {
-        shims_take_turn(w->pod, &w->turn, w->what, work_has_turn);
+        pod_turn_take(w->pod, &w->turn, w->what, work_has_turn);
     } else if (w->what == KUBELET_PULL_IMAGE) {
         providers_ask(w->pod, w->image, &w->providers, providers_asked);
     } else if (w->what == KUBELET_LOOK_IMAGE) {
@@ -910,7 +914,7 @@ static void work_begin(struct work *w)
     } else if (w->what == KUBELET_LOOK_IMAGE) {
         work_ask_image(w, image_known);
     } else if (w->what == KUBELET_START || w->what == KUBELET_STOP_SANDBOX) {
-        shims_take_turn(w->pod, &w->turn, w->what, work_has_turn);
+        pod_turn_take(w->pod, &w->turn, w->what, work_has_turn);
     } else if (w->what == KUBELET_REMOVE) {
         runtime_call(kubelet_of(w), CRI_REMOVE, CRI_CONTAINER(w->id), container_removed, w);
     } else if (w->what == KUBELET_POST_START) {
