@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sodium/crypto_hash_sha256.h>
+#include <sodium/utils.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -79,6 +80,12 @@ static void print(const struct buf *message)
     if (file_write_all(STDOUT_FILENO, buf_view(message)) != 0) {
         err(1, "standard output");
     }
+}
+
+/* The hash calls this. libsodium's own version would link all of its ciphers, which is 250 kB. */
+void sodium_memzero(void *const pnt, const size_t len)
+{
+    explicit_bzero(pnt, len);
 }
 
 /* It is the name that containerd's shim has for the group, so a pod keeps the shim that it has. */
