@@ -29,7 +29,7 @@ endif()
 
 if(PROJECT_IS_TOP_LEVEL)
   include(KeelsonStatic) # the target property KVS_STATIC_LIBRARIES
-  include(KeelsonLayout) # KVS_LAYOUT_OPTIONS
+  include(KeelsonLayout) # kvs_layout
   include(KeelsonRuntime)
   enable_testing()
 endif()

@@ -12,8 +12,9 @@ set_source_files_properties(on_demand.c PROPERTIES COMPILE_DEFINITIONS GZIP_WITH
 set_target_properties(keelson-servers PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${to}/lib/keelson INSTALL_RPATH "$ORIGIN"
   KVS_STATIC_LIBRARIES "OPENSSL;YAML;XXHASH;SODIUM;PCRE2;ZLIB;PROTOBUFC")
 target_link_options(keelson-servers PRIVATE -Wl,--version-script=${here}/exports.map,-z,defs,--as-needed,--disable-new-dtags
-  ${KVS_LAYOUT_OPTIONS} ${KVS_PACKED_RELOCATIONS} -Wl,-Map,${CMAKE_CURRENT_BINARY_DIR}/servers.map)
-set_property(TARGET keelson-servers PROPERTY LINK_DEPENDS ${here}/exports.map ${KVS_LAYOUT_SCRIPT} ${KVS_ARCHIVE_STAMP})
+  ${KVS_PACKED_RELOCATIONS})
+set_property(TARGET keelson-servers PROPERTY LINK_DEPENDS ${here}/exports.map ${KVS_ARCHIVE_STAMP})
+kvs_layout(keelson-servers servers both worker server cluster)
 
 add_custom_target(combined)
 foreach(program keelson kubelet kube-proxy kvstored kube-apiserver kube-controller-manager kube-scheduler)

@@ -17,7 +17,8 @@ if(TARGET kube-dns AND NOT KVS_FUZZ)
   set_target_properties(image-dns PROPERTIES OUTPUT_NAME kube-dns RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}
     LINKER_LANGUAGE C KVS_STATIC_LIBRARIES "OPENSSL;NGHTTP2;UV;YAML;XXHASH")
   if(KVS_HARDEN)
-    target_link_options(image-dns PRIVATE ${KVS_LAYOUT_OPTIONS} ${KVS_PACKED_RELOCATIONS})
+    target_link_options(image-dns PRIVATE ${KVS_PACKED_RELOCATIONS})
+    kvs_layout(image-dns kube-dns dns)
   endif()
   if(KVS_HARDEN AND YYJSON_SOURCE AND KVS_ARCHIVES MATCHES "libssl.*libnghttp2.*libuv.*libyaml.*libxxhash")
     # The static C library makes the linker warn that lookups may load its plugins. The image has no plugins, and names none.
@@ -28,9 +29,10 @@ if(TARGET kube-dns AND NOT KVS_FUZZ)
     target_sources(image-dns PRIVATE libc.a)
     # Our modules also name shared libraries that kube-dns does not call. tools/program-images fails if one is needed after all.
     target_link_options(image-dns PRIVATE -static-pie -L${CMAKE_CURRENT_BINARY_DIR} -Wl,-Bdynamic,--as-needed)
-    set_target_properties(image-dns PROPERTIES LINK_SEARCH_END_STATIC ON LINK_DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/libc.a)
+    set_target_properties(image-dns PROPERTIES LINK_SEARCH_END_STATIC ON)
+    set_property(TARGET image-dns APPEND PROPERTY LINK_DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/libc.a)
   endif()
-  set_property(TARGET image-dns APPEND PROPERTY LINK_DEPENDS ${KVS_LAYOUT_SCRIPT} ${KVS_ARCHIVE_STAMP})
+  set_property(TARGET image-dns APPEND PROPERTY LINK_DEPENDS ${KVS_ARCHIVE_STAMP})
   add_custom_command(
     OUTPUT ${images}
     COMMAND ${CMAKE_COMMAND} -E make_directory ${CMAKE_BINARY_DIR}/share/keelson
