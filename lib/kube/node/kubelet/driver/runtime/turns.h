@@ -1,4 +1,4 @@
-/* Makes pods take turns to start containers, and to start and stop sandboxes. There are two reasons.
+/* Makes pods take turns to start containers, and to start and stop sandboxes, for two reasons.
  *
  * A shim creates one container at a time and answers nothing meanwhile, so pods that may share one
  * (shims.h) wait for each other.
