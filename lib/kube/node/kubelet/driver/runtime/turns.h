@@ -30,7 +30,7 @@ void pod_turn_take(struct pod *p,
 /* Call pod_turns_advance once the worker has the answer too. */
 void pod_turn_end(struct pod_turn *t, const struct kubelet_answer *answer);
 void pod_turns_advance(struct kubelet *k);
-/* For a pod that is ending: its starts no longer wait. */
+/* For a pod that is ending: a sandbox that waits is abandoned. Its containers keep their turns. */
 void pod_turns_abandon(struct pod *p);
 
 #endif
