@@ -82,7 +82,7 @@ static void print(const struct buf *message)
     }
 }
 
-/* The hash calls this. libsodium's own version would link all of its ciphers, which is 250 kB. */
+/* The hash calls this. libsodium's own version would link all of its ciphers, which is 200 kB. */
 void sodium_memzero(void *const pnt, const size_t len)
 {
     explicit_bzero(pnt, len);
