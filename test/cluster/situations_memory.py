@@ -69,7 +69,6 @@ def running_containers(c: Cluster) -> list[Any]:
 
 def case_memory_hogs_on_a_small_machine(c: Cluster) -> None:
     server = c.new_machine("s1", disk_mib=0)
-    server.write("/etc/keelson/config.yaml", "shim: keelson\n")
     with limited(server, 210 << 20):  # what a kernel leaves of 256 MiB
         server.run("systemd-run", "--wait", "keelson", "init", "--disable=ingress")  # inside the machine's cgroup
         c.found(server, "init", "--disable=ingress")

@@ -139,7 +139,7 @@ def case_shared_shims(c: Cluster) -> None:
     keelson(server, "init", "--extra-config=kubelet.pods-per-shim=32")
     assert "--pods-per-shim=32" in process(server, "kubelet").arguments
     shared = add_pods(c, "first")
-    arguments = process(server, "containerd-shim-runc-v2").arguments
+    arguments = process(server, SHIM).arguments
     wish = {"annotations": {"io.containerd.runc.v2.group": arguments[arguments.index("-id") + 1]}}
     assert add_pods(c, "a") == shared
     assert len(shared | add_pods(c, "x", "y", metadata={"namespace": "kube-public", **wish})) == 2
@@ -169,14 +169,28 @@ def case_shared_shims(c: Cluster) -> None:
 
 def case_changing_the_shim(c: Cluster) -> None:
     """Running pods keep the shim that they have, also after a return to programs that lack ours."""
-    def choose(shim: str, pod: str) -> str:
-        server.write("/etc/keelson/config.yaml", f"shim: {shim}\n")
-        keelson(server, "init")
+    def shim_of_new(pod: str) -> str:
         pids = add_pods(c, pod)
         return next(each.name for each in processes(server) if each.pid in pids)
 
+    def choose(shim: str, pod: str) -> str:
+        server.write("/etc/keelson/config.yaml", f"shim: {shim}\n")
+        keelson(server, "init")
+        return shim_of_new(pod)
+
+    def beside_drop_in(pod: str, text: str) -> str:
+        server.write(f"{DROP_INS}/mine.toml", f"version = 3\n{text}\n")
+        keelson(server, "sync")
+        return shim_of_new(pod)
+
     server = c.new_machine("s1")
     c.found(server, "init", "--disable=ingress", "--disable=dns")
+    assert shim_of_new("default") == SHIM
+    runc, images = '[plugins."io.containerd.cri.v1.runtime".containerd.runtimes.runc]', '[plugins."io.containerd.cri.v1.images"]'
+    assert beside_drop_in("type", f'{runc}\nruntime_type = "io.containerd.runc.v2"') == "containerd-shim-runc-v2"
+    assert beside_drop_in("layers", f'{images}\nsnapshotter = "overlayfs"') == "containerd-shim-runc-v2"
+    assert beside_drop_in("comment", f'{images}\n  # snapshotter = "overlayfs"') == SHIM
+    c.kubectl("delete", "pods", "default", "type", "layers", "comment")
     assert choose("containerd", "theirs") == "containerd-shim-runc-v2"
     assert choose("keelson", "ours") == SHIM
     assert choose("containerd", "again") == "containerd-shim-runc-v2"

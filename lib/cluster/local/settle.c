@@ -152,7 +152,7 @@ const char *cluster_shim(const char *bin, yyjson_mut_val *config)
 {
     const char *const folders[] = {capable_runtime(bin), bin};
 
-    if (folders[0] == NULL || !text_is(json_str(config, "shim"), "keelson") ||
+    if (folders[0] == NULL || text_is(json_str(config, "shim"), "containerd") ||
         capable_containerd_version(files_join(folders[0], "ctr")) != 2) {
         return NULL;
     }

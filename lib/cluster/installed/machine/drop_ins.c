@@ -78,13 +78,10 @@ static const char *merge_all(const char *planned, yyjson_mut_val *files)
     return merged == NULL ? NULL : merge_files(merged, by_version[1]);
 }
 
-const char *drop_ins_merge(const char *planned)
+/* {PATH: TEXT} */
+static yyjson_mut_val *read_files(void)
 {
-    struct kvs_view in_use = view_str(planned);
     yyjson_mut_val *files = jsonf("{}");
-    const char *heading;
-    const char *inputs;
-    const char *merged;
 
     JSON_EACH(name, files_list(HOST_DROP_INS)) {
         const char *path = textf(HOST_DROP_INS "/%s", json_str(name, ""));
@@ -93,6 +90,33 @@ const char *drop_ins_merge(const char *planned)
             json_set_str(files, path, text_valid(files_read(path)).data);
         }
     }
+    return files;
+}
+
+bool drop_ins_mention(const char *word)
+{
+    yyjson_mut_val *files = read_files();
+
+    JSON_EACH_KEY(path, files) {
+        const char *text = json_str(yyjson_mut_obj_iter_get_val(path), "");
+
+        for (const char *line; text_next_line(&text, &line);) {
+            if (line[strspn(line, " \t")] != '#' && strcasestr(line, word) != NULL) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+const char *drop_ins_merge(const char *planned)
+{
+    struct kvs_view in_use = view_str(planned);
+    yyjson_mut_val *files = read_files();
+    const char *heading;
+    const char *inputs;
+    const char *merged;
+
     (void)files_remove(PROBLEM);
     if (kube_json_is_empty(files)) {
         return planned;

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include "cluster/installed/machine/drop_ins.h"
 #include "cluster/installed/machine/programs.h"
 #include "cluster/installed/machine/runtime.h"
 #include "cluster/plan/paths.h"
@@ -59,7 +60,17 @@ bool shim_write(const struct host *h)
                 "noexec");
 }
 
+/* Ours cannot mount the layers of every snapshotter. And containerd prefers our runtime_path to a
+ * runtime_type of the user's, so a pod that should be in a virtual machine would run with runc. */
+static bool suits_drop_ins(void)
+{
+    return !drop_ins_mention("snapshotter") && !drop_ins_mention("runtime_type") &&
+           !drop_ins_mention("imports");
+}
+
 const char *shim_program(const struct host *h)
 {
-    return text_is(h->shim, "keelson") && access(HOST_SHIM, X_OK) == 0 ? HOST_SHIM : NULL;
+    bool is_wanted = *h->shim == '\0' ? suits_drop_ins() : text_is(h->shim, "keelson");
+
+    return is_wanted && access(HOST_SHIM, X_OK) == 0 ? HOST_SHIM : NULL;
 }

@@ -245,7 +245,7 @@ static const struct setting settings[] = {
      SCOPE_MACHINE,
      SETTING_FOR_LOCAL,
      shim_check_setting,
-     {"containerd or keelson", "containerd", "",
+     {"containerd or keelson", "keelson, where it can be used", "",
       "The shim that the included containerd uses for new pods; Keelson's takes less memory.",
       NULL}},
     {"podCIDR",

@@ -52,7 +52,7 @@ struct host {
     const char *runtime_endpoint;  /* "": our containerd */
     yyjson_mut_val *runtime_handlers;
     const char *default_runtime;
-    const char *shim; /* "keelson"; anything else stands for containerd's */
+    const char *shim; /* "keelson", "containerd", or "" for ours where it can be used */
     bool opens_firewall;
     yyjson_mut_val *firewall_rules; /* that Keelson has added */
     const char *data_dir;           /* where the links of machine/data_dir.h lead */
