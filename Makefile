@@ -232,13 +232,14 @@ node: dev ## run all kubelet tests with real containers (root; slow)
 LAST_RELEASE ?= 66b80d87
 EARLIER = $(abspath $(BUILD))/releases/keelson-$(LAST_RELEASE)/dist
 WITH_EARLIER = KEELSON_EARLIER="$(EARLIER)" KEELSON_PREVIOUS="$$(echo "$(EARLIER)"/*/bin)"
+WITH_OUR_SHIM = KEELSON_SHIM=$(abspath $(BUILD))/dev/bin/containerd-shim-keelson-v1
 
 earlier-packages: need-deps-packages
 	@tools/earlier-release --packages $(LAST_RELEASE) $(BUILD)/releases/keelson-$(LAST_RELEASE)
 
 pods: dev peers earlier-packages ## run all cases of test/pods on the containerd that we ship, with its shim and with ours (root; slow)
 	@$(WITH_PEERS) $(WITH_EARLIER) test/pods/run --all --bin $(BUILD)/dev/bin --runtime included
-	@$(WITH_PEERS) $(WITH_EARLIER) KEELSON_SHIM=$(abspath $(BUILD))/dev/bin/containerd-shim-keelson-v1 test/pods/run --all --bin $(BUILD)/dev/bin
+	@$(WITH_PEERS) $(WITH_EARLIER) $(WITH_OUR_SHIM) test/pods/run --all --bin $(BUILD)/dev/bin
 
 crowd: build ## start 100 clusters without containers at once, and ten with; five times, then kill a third (root)
 	@$(WITH_PEERS) PATH="$$PATH:$(abspath $(UPSTREAM))" test/keelson/crowd --bin $(BUILD)/release/bin --rounds 5
@@ -250,7 +251,7 @@ tilt: dev ## follow the manual's example for Tilt: an edit must appear behind an
 	@$(WITH_PEERS) test/keelson/tilt --bin $(BUILD)/dev/bin
 
 node-kills: dev ## run a node under rollouts, kills and outages (root; slow)
-	@test/node/faults --bin $(BUILD)/dev/bin
+	@$(WITH_OUR_SHIM) test/node/faults --bin $(BUILD)/dev/bin
 
 vm: build earlier-packages ## run the node tests in a virtual machine with systemd, cgroup v2 and AppArmor (root; slow without KVM)
 	@$(WITH_PEERS) $(WITH_EARLIER) test/node/vm --bin $(BUILD)/release/bin
