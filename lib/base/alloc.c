@@ -10,17 +10,18 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/spares.h"
 
 static void *alloc_libc_realloc(void *ctx, void *old, size_t size)
 {
     (void)ctx;
-    return old == NULL ? malloc(size) : realloc(old, size);
+    return old == NULL ? spares_malloc(size) : realloc(old, size);
 }
 
 static void alloc_libc_free(void *ctx, void *memory)
 {
     (void)ctx;
-    free(memory);
+    spares_free(memory);
 }
 
 static const struct kvs_allocator alloc_libc = {alloc_libc_realloc, alloc_libc_free, NULL};

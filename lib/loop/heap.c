@@ -9,6 +9,8 @@
 
 #include "base/alloc.h"
 #include "base/attr.h"
+#include "base/poison.h"
+#include "base/spares.h"
 #include "base/thread.h"
 
 enum {
@@ -92,6 +94,9 @@ static void heap_care_init(struct heap_care *h)
 {
     /* Large blocks go back at once, always: by default the limit grows with the first of them. */
     (void)mallopt(M_MMAP_THRESHOLD, MMAP_BYTES);
+    if (!KVS_POISONS) { /* reusing a block at once would hide a late use from the sanitizer */
+        spares_allow();
+    }
     *h = (struct heap_care){.begin = sbrk(0)};
     h->begin -= (uintptr_t)h->begin % (uintptr_t)sysconf(_SC_PAGESIZE);
 }

@@ -16,12 +16,16 @@ struct heap_care {
     char *begin;        /* of what the main heap has grown by since the start */
 };
 
-/* In the caller's storage, until it is stopped. */
+/* In the caller's storage, until it is stopped. This and the next call allow base/spares.h. */
 void heap_care_start(struct heap_care *h, struct loop *l);
 /* For a program without a loop of its own. Call it once; the thread ends with the process. */
 void heap_care_start_thread(void);
 /* Harmless if it was never started (all zero). */
 void heap_care_stop(struct heap_care *h);
+
+/* Lets OpenSSL use the spare blocks of busy threads (base/spares.h). For the start of a program: it
+ * has no effect once OpenSSL has allocated anything. */
+void heap_share_with_tls(void);
 
 /* Makes all threads allocate from one arena, because only that one can shrink at its end. For a
  * program whose other threads are mostly idle; call it before they start. */

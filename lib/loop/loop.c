@@ -101,6 +101,9 @@ static void loop_turn_end_cb(uv_prepare_t *prepare)
 
     loop_end_turn(l);
     loop_arm_wheel(l);
+    if (l->busy.is_wanted) {
+        loop_busy_look(l);
+    }
     if (loop_has_more(l)) {
         (void)uv_idle_start(&l->again, loop_again_cb);
     } else {
@@ -147,13 +150,15 @@ static int loop_init_handles(struct loop *l)
         (void)uv_loop_close(&l->uv);
         return KVS_E_INTERNAL;
     }
-    (void)uv_prepare_init(&l->uv, &l->turn_end); /* these three cannot fail */
+    (void)uv_prepare_init(&l->uv, &l->turn_end); /* these four cannot fail */
     (void)uv_idle_init(&l->uv, &l->again);
     (void)uv_timer_init(&l->uv, &l->wheel_timer);
+    (void)uv_timer_init(&l->uv, &l->busy.timer);
     (void)uv_prepare_start(&l->turn_end, loop_turn_end_cb);
     /* Of the loop's own handles only running timers and mailboxes keep it alive. */
     uv_unref((uv_handle_t *)&l->turn_end);
     uv_unref((uv_handle_t *)&l->wake);
+    uv_unref((uv_handle_t *)&l->busy.timer);
     return 0;
 }
 
@@ -217,6 +222,7 @@ void loop_free(struct loop *l)
     uv_close((uv_handle_t *)&l->turn_end, NULL);
     uv_close((uv_handle_t *)&l->again, NULL);
     uv_close((uv_handle_t *)&l->wheel_timer, NULL);
+    uv_close((uv_handle_t *)&l->busy.timer, NULL);
     uv_close((uv_handle_t *)&l->wake, NULL);
     while (uv_run(&l->uv, UV_RUN_DEFAULT) != 0) {
     }
@@ -249,11 +255,13 @@ void loop_run(struct loop *l)
     l->owner = pthread_self();
     l->running = true;
     l->stop = false;
+    l->busy.is_wanted = true;
     uv_update_time(&l->uv);
     (void)loop_prepare(l);
     do {
         (void)uv_run(&l->uv, UV_RUN_DEFAULT);
     } while (!l->stop && loop_prepare(l));
+    loop_busy_end(l);
     l->running = false;
 }
 

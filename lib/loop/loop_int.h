@@ -37,6 +37,13 @@ void timer_wheel_advance(struct timer_wheel *w, uint64_t now_ms);
 
 struct chunk; /* stream_queue.c */
 
+struct loop_busy {
+    uv_timer_t timer; /* active while the thread keeps spare blocks */
+    bool is_wanted;   /* in loop_run: the caller of loop_turn may be another thread each time */
+    uint64_t since_ms;
+    unsigned n_freed; /* spares_n_freed at that time */
+};
+
 struct loop {
     uv_loop_t uv;
     pthread_t owner;
@@ -57,6 +64,7 @@ struct loop {
     uint64_t jobs_put_off_ns;     /* since when they wait; 0: none does */
     struct loop_workers *workers; /* NULL: none */
     struct list dirty_streams;
+    struct loop_busy busy;
 
     struct timer_wheel wheel;
     uv_timer_t wheel_timer;
@@ -118,5 +126,9 @@ void loop_signals_fini(struct loop *l);
 void loop_workers_fini(struct loop *l);
 
 void loop_run_jobs(struct loop *l);
+
+/* After each turn, and when loop_run returns. */
+void loop_busy_look(struct loop *l);
+void loop_busy_end(struct loop *l);
 
 #endif

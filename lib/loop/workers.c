@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/spares.h"
 #include "loop/heap.h"
 #include "loop/loop_int.h"
 #include "base/thread.h"
@@ -121,8 +122,12 @@ static void *worker_main(void *ctx)
             continue;
         }
         heap_hold(true);
+        spares_keep(true);
         worker_serve(self);
+        (void)pthread_mutex_unlock(&w->lock); /* The loop must not wait for this. */
+        spares_keep(false);
         heap_hold(false);
+        (void)pthread_mutex_lock(&w->lock);
     }
     (void)pthread_mutex_unlock(&w->lock);
     return NULL;

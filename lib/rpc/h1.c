@@ -12,6 +12,7 @@
 
 enum {
     H1_CHUNK_MAX = 64 * 1024,
+    H1_USUAL_HEAD = 512,
     H1_PENDING_MAX = 16 * 1024, /* bytes behind a request that do not stop reading */
 };
 
@@ -345,6 +346,7 @@ void h1_call_headers(struct rpc_call *c,
         h->answering = true;
     }
     buf_init(&b);
+    (void)buf_reserve(&b, H1_USUAL_HEAD);
     buf_append_str(&b, "HTTP/1.1 ");
     buf_append_number(&b, status);
     buf_append_u8(&b, ' ');

@@ -12,6 +12,7 @@
 #include "tracing_file.h"
 #include "shared/limits.h"
 #include "base/notify.h"
+#include "loop/heap.h"
 
 static void main_ready(void *ctx, uint16_t port)
 {
@@ -71,8 +72,10 @@ int main(int argc, char **argv)
 {
     struct kvs_error error = {0};
     struct arguments a;
-    int status = arguments_parse(&a, argc, argv, &error) == 0 ? 0 : 2;
+    int status;
 
+    heap_share_with_tls();
+    status = arguments_parse(&a, argc, argv, &error) == 0 ? 0 : 2;
     a.options.ready = main_ready;
     if (status == 0 && !a.help && !a.version) {
         status = main_run(&a, &error) == 0 ? 0 : 1;

@@ -93,6 +93,7 @@ int main(int argc, char **argv)
     struct log_output *output;
     int err;
 
+    heap_share_with_tls();
     confine_prepare();
     if (argc > 1 && strcmp(argv[1], "gateway") == 0) {
         return gateway_run(argc - 1, argv + 1);

@@ -14,6 +14,7 @@ set_tests_properties(unit.loop_stream unit.replica_chaos PROPERTIES LABELS unit)
 # The store.
 kvs_tests_need(apply_random DEPS rpc)
 kvs_tests_need(base_file WRAP write fsync)
+kvs_tests_need(base_spares DEPS loop WRAP free)
 kvs_tests_need(client_earlier DEFINE LIBRARY="$<TARGET_FILE:kvstore>")
 add_dependencies(test_client_earlier kvstore)
 kvs_tests_need(loop_tls WRAP SSL_CTX_set_default_verify_paths)
