@@ -76,6 +76,16 @@ list_records(struct journal *j, enum journal_lane lane, struct buf *entries, str
     return !entries->failed && !starts->failed;
 }
 
+static bool keeps_all(struct kvs_view fates)
+{
+    struct share_entry e = {.fate = SHARE_KEPT};
+
+    for (; fates.len > 0 && e.fate == SHARE_KEPT; fates = view_skip(fates, sizeof e)) {
+        memcpy(&e, fates.data, sizeof e);
+    }
+    return e.fate == SHARE_KEPT;
+}
+
 /* The latest file goes first, so that a stub exists before the records that it stands for are gone.
  */
 static bool thin_files(struct journal *j,
@@ -90,11 +100,11 @@ static bool thin_files(struct journal *j,
     for (size_t i = journal_count(j, lane) - 1; ok && i-- > 0;) {
         struct kvs_view fates = view_skip(view_make(entries->data, starts[i + 1]), starts[i]);
 
-        ok =
-            fates.len == 0 || (journal_read(j, lane, journal_file_at(j, lane, i), &content, NULL) &&
-                               thin_records(behind_head(&content), fates, &thinned) &&
-                               (view_equal(buf_view(&thinned), behind_head(&content)) ||
-                                journal_replace(j, lane, i, 1, buf_view(&thinned), NULL)));
+        ok = keeps_all(fates) ||
+             (journal_read(j, lane, journal_file_at(j, lane, i), &content, NULL) &&
+              thin_records(behind_head(&content), fates, &thinned) &&
+              (view_equal(buf_view(&thinned), behind_head(&content)) ||
+               journal_replace(j, lane, i, 1, buf_view(&thinned), NULL)));
     }
     return ok;
 }
