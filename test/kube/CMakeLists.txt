@@ -13,7 +13,7 @@ kvs_suite(kube.apiserver COMMAND run --apiserver ${bin}/kube-apiserver QUICK LOA
   WAITING_CASES a_bookmark_by_the_clock_.* "seal_(reload|kms|rotation)" hollow_pods_need_their_config login_key_rotation
     "(decide|login)_with_configuration" deleted_objects_of_the_server_return users_of_other_servers_are_described
     what_other_servers_trust_stays seal_kms_reload installer_audit_webhook_is_silent forgetting_by_controllers_.*
-  SERIAL_CASES parallel_requests parallel_admission parallel_policies parallel_policies_of_custom_objects)
+  SERIAL_CASES parallel_requests drafts_are_finished_in_parallel parallel_admission parallel_policies parallel_policies_of_custom_objects)
 kvs_suite(kube.settings COMMAND settings ${bin} LOAD 2 CASES QUICK_CASES managers_collect_pods
   WAITING_CASES soft_eviction minimum_reclaim_and_transition_flags without_registration)
 kvs_suite(kube.scheduler COMMAND scheduler --apiserver ${bin}/kube-apiserver --scheduler ${bin}/kube-scheduler

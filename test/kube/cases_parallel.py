@@ -162,6 +162,30 @@ def case_many_clients_patch_one_object(server):
     expect(set(server.call("GET", f"{CONFIGMAPS}/c")[1]["data"]) == keys, "all keys")
 
 
+def case_drafts_are_finished_in_parallel(server):
+    """With this many writes in a turn, the workers make the responses and pack the cache's pods."""
+    connections = [connection for _ in range(9) for connection in connect_all(server)]
+    start_workers(server, connections[:CLIENTS])
+    shown = {}
+    for turn in range(3):
+        names = [f"p{turn}-{i:03}" for i in range(len(connections))]
+        made = [("POST", PODS, JSON, {"metadata": {"name": name, "labels": {"app": str(i % 7)}}, "spec": pod_spec(i % 7)})
+                for i, name in enumerate(names)]
+        # Two writes of the same length compete for each pod, so the event can meet the loser's draft.
+        patched = [("PATCH", f"{PODS}/{name}/status", MERGE, {"status": {"message": mark}})
+                   for name in names[:len(names) // 2] for mark in "ab"]
+        answers = together(server, connections, made) + together(server, connections, patched)
+        expect([(code, pod["metadata"]["name"], pod["status"].get("message")) for code, pod in answers] ==
+               [(201, name, None) for name in names] + [(200, name, mark) for name in names[:len(names) // 2] for mark in "ab"],
+               answers)
+        for _, pod in sorted(answers, key=lambda answer: int(answer[1]["metadata"]["resourceVersion"])):
+            shown[pod["metadata"]["name"]] = {key: pod[key] for key in ("metadata", "spec", "status")}
+    expect(server.call("GET", PODS)[1]["items"] == [shown[name] for name in sorted(shown)], "the cache has what was answered")
+    server.stop()
+    server.start()
+    expect(server.call("GET", PODS)[1]["items"] == [shown[name] for name in sorted(shown)], "and so has the store")
+
+
 def case_parallel_policies(server):
     """Their parameters are packed pods, and a policy changes during some turns."""
     mutating = Policies(server)

@@ -106,6 +106,10 @@ KVS_MUST_USE static inline int kube_cache_item(const struct kube_cache *c,
                       : kube_item_new(c->resource, key, value, revision, ret_item);
 }
 
+/* Does ahead most of the packing of a new item that is about to be put. Any thread, while the
+ * cache's thread waits. */
+void kube_cache_pack_ahead(const struct kube_cache *c, struct kube_item *item);
+
 /* Forgets all: a list follows. Watches expire, waiters wait on. */
 void kube_cache_reset(struct kube_cache *c);
 /* An object of the list. Moves `item`. KVS_E_NOMEM. */

@@ -104,6 +104,18 @@ static void pack_anew(struct search *s, struct kube_cache *c)
     }
 }
 
+void kube_cache_pack_ahead(const struct kube_cache *c, struct kube_item *item)
+{
+    const struct kube_item *old;
+
+    if (is_worth_packing(c)) {
+        old = kube_keymap_get(&c->objects, item->key);
+        (void)kube_packed_pack_ahead(&item->json,
+                                     old != NULL ? old->json.base
+                                                 : kube_packer_newest(c->packer, family_of(item)));
+    }
+}
+
 void cache_pack(struct kube_cache *c, struct kube_item *item, const struct kube_item *old)
 {
     struct search s = {.item = item};
@@ -111,8 +123,10 @@ void cache_pack(struct kube_cache *c, struct kube_item *item, const struct kube_
     if (!is_worth_packing(c) || item->json.len > KUBE_PACKED_MAX) {
         return;
     }
-    if (!try_like(&s, old)) {
+    if (item->json.base == NULL && !try_like(&s, old)) {
         pack_anew(&s, c);
+    } else if (c->packed_last != NULL && c->packed_last->json.base == item->json.base) {
+        kube_base_keep_index(item->json.base); /* for the rest of this workload's pods */
     }
     kube_item_unref(c->packed_last);
     c->packed_last = kube_item_ref(item);

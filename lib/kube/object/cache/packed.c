@@ -25,7 +25,7 @@ struct step {
 };
 
 struct kube_base {
-    unsigned refs;
+    atomic_uint refs; /* kube_packed_pack_ahead adds to it on any thread */
     struct kube_packer *packer;
     struct kube_base *second; /* of the second encoding; NULL */
     uint64_t family;          /* 0: none */
@@ -158,22 +158,30 @@ static size_t hash_at(const uint8_t *bytes, size_t at)
     return (size_t)(mixed * UINT64_C(0x9e3779b97f4a7c15) >> (64 - INDEX_BITS));
 }
 
-static const uint16_t *index_of(const struct kube_base *base)
+static const struct base_index *index_find(const struct kube_base *base)
 {
-    struct kube_packer *packer = base->packer;
-    struct base_index *index;
-
     for (size_t i = 0; i < INDEXES; i++) {
-        if (packer->indexes[i].base == base) {
-            return packer->indexes[i].at;
+        if (base->packer->indexes[i].base == base) {
+            return &base->packer->indexes[i];
         }
     }
-    index = &packer->indexes[packer->n_indexed++ % INDEXES];
+    return NULL;
+}
+
+static const struct base_index *index_make(const struct kube_base *base, struct base_index *index)
+{
     *index = (struct base_index){.base = base};
     for (size_t at = base->bytes->len - MATCH_MIN; at >= STRIDE; at -= STRIDE) {
         index->at[hash_at(base->bytes->data, at)] = (uint16_t)at;
     }
-    return index->at;
+    return index;
+}
+
+void kube_base_keep_index(const struct kube_base *base)
+{
+    if (index_find(base) == NULL) {
+        (void)index_make(base, &base->packer->indexes[base->packer->n_indexed++ % INDEXES]);
+    }
 }
 
 /* `a` has MATCH_MIN bytes at `i`. */
@@ -210,10 +218,9 @@ static size_t put_step(uint8_t *to, const uint8_t *literal, size_t n, size_t n_c
 
 /* Returns the length of the differences; 0 if it would exceed `room`. */
 static size_t
-differences(const struct rcbuf *value, const struct kube_base *base, uint8_t *to, size_t room)
+differences(const struct rcbuf *value, const struct base_index *index, uint8_t *to, size_t room)
 {
-    const struct rcbuf *model = base->bytes;
-    const uint16_t *index = index_of(base);
+    const struct rcbuf *model = index->base->bytes;
     size_t len = 0;
     size_t done = 0;   /* of the value */
     size_t beside = 0; /* the same place in the base */
@@ -226,7 +233,7 @@ differences(const struct rcbuf *value, const struct kube_base *base, uint8_t *to
             return 0;
         }
         if (!is_match(value, at, model, from)) {
-            from = index[hash_at(value->data, at)];
+            from = index->at[hash_at(value->data, at)];
         }
         if (!is_match(value, at, model, from)) {
             at++;
@@ -252,13 +259,21 @@ static bool can_pack(const struct kube_packed *p)
     return p->base == NULL && p->len >= PACKED_MIN && p->len <= KUBE_PACKED_MAX;
 }
 
-bool kube_packed_pack(struct kube_packed *p, struct kube_base *base)
+bool kube_packed_pack_ahead(struct kube_packed *p, struct kube_base *base)
 {
     KVS_UNZEROED uint8_t found[KUBE_PACKED_MAX / SHARE_MAX];
-    size_t len =
-        base != NULL && can_pack(p) ? differences(p->bytes, base, found, p->len / SHARE_MAX) : 0;
-    struct rcbuf *bytes = len == 0 ? NULL : rcbuf_copy(view_make(found, len));
+    KVS_UNZEROED struct base_index own;
+    const struct base_index *index;
+    struct rcbuf *bytes;
+    size_t len;
 
+    if (base == NULL || !can_pack(p)) {
+        return false;
+    }
+    index = index_find(base);
+    index = index != NULL ? index : index_make(base, &own);
+    len = differences(p->bytes, index, found, p->len / SHARE_MAX);
+    bytes = len == 0 ? NULL : rcbuf_copy(view_make(found, len));
     if (bytes == NULL) {
         return false;
     }
@@ -267,6 +282,14 @@ bool kube_packed_pack(struct kube_packed *p, struct kube_base *base)
     p->base = base;
     base->refs++;
     return true;
+}
+
+bool kube_packed_pack(struct kube_packed *p, struct kube_base *base)
+{
+    if (base != NULL && can_pack(p)) {
+        kube_base_keep_index(base);
+    }
+    return kube_packed_pack_ahead(p, base);
 }
 
 void kube_packed_make_base(struct kube_packed *p, struct kube_packer *packer, uint64_t family)

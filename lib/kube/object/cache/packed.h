@@ -34,15 +34,19 @@ void kube_packer_unref(struct kube_packer *packer);
  * is NULL. */
 struct kube_base *kube_packer_newest(const struct kube_packer *packer, uint64_t family);
 struct kube_base *kube_base_older(const struct kube_base *base);
+/* Prepares for packing many values against this base. */
+void kube_base_keep_index(const struct kube_base *base);
 
 /* Moves `bytes`, which may be NULL. */
 struct kube_packed kube_packed_make(struct rcbuf *bytes);
 void kube_packed_fini(struct kube_packed *p);
 
-/* The next three calls end views of `p`, and leave it as it is if memory is short. */
+/* The next four calls end views of `p`, and leave it as it is if memory is short. */
 
 /* False if `base` is NULL or not similar enough. */
 bool kube_packed_pack(struct kube_packed *p, struct kube_base *base);
+/* The same for a value that has not been viewed. Any thread, while the packer's thread waits. */
+bool kube_packed_pack_ahead(struct kube_packed *p, struct kube_base *base);
 /* Makes the value a base that others can be packed against. Values that are likely to be similar
  * have the same `family`; 0 is none. */
 void kube_packed_make_base(struct kube_packed *p, struct kube_packer *packer, uint64_t family);

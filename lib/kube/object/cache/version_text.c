@@ -71,3 +71,13 @@ struct rcbuf *kube_version_splice(struct kvs_view text, size_t begin, size_t end
     }
     return json;
 }
+
+void kube_version_append(struct buf *to, struct kvs_view text, size_t at, uint64_t revision)
+{
+    char version[KUBE_VERSION_MEMBER_MAX];
+
+    (void)buf_reserve(to, text.len + sizeof version + 1); /* a response ends with a newline */
+    buf_append(to, text.data, at);
+    buf_append_view(to, kube_version_member(revision, version));
+    buf_append_view(to, view_skip(text, at));
+}

@@ -18,4 +18,7 @@ struct kvs_view kube_version_member(uint64_t revision, char to[KUBE_VERSION_MEMB
 KVS_MUST_USE struct rcbuf *
 kube_version_splice(struct kvs_view text, size_t begin, size_t end, uint64_t revision);
 
+/* Appends `text`, which has no resourceVersion, with one at `at`. */
+void kube_version_append(struct buf *to, struct kvs_view text, size_t at, uint64_t revision);
+
 #endif

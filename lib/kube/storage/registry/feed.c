@@ -24,7 +24,7 @@ struct feed_message {
     struct kube_feed *feed;
     enum kvs_watch_what what;
     const struct kvs_watch_resp *resp; /* ours */
-    struct feed_message *below;        /* in kube_feed.unparsed */
+    struct feed_message *next;         /* in kube_feed.unparsed */
     struct kube_item *parsed[];        /* of each event; may be NULL */
 };
 
@@ -314,14 +314,33 @@ static void feed_deliver_again(struct kube_store_message *m)
     feed_take_held(f);
 }
 
+/* Returns them oldest first, which is the order of the writes' drafts. */
+static struct feed_message *feed_take_unparsed(struct kube_feed *f)
+{
+    struct feed_message *m = atomic_exchange(&f->unparsed, NULL);
+    struct feed_message *oldest = NULL;
+
+    while (m != NULL) {
+        struct feed_message *older = m->next;
+
+        m->next = oldest;
+        oldest = m;
+        m = older;
+    }
+    return oldest;
+}
+
 /* Parses the events of all posted messages together. Each is still applied when it is delivered,
  * and so before the answer to the write that caused it. */
 static void feed_parse_ahead(struct kube_feed *f)
 {
     KVS_UNZEROED struct feed_batch batch;
 
+    if (f->unparsed == NULL) {
+        return;
+    }
     feed_batch_init(&batch, f);
-    for (struct feed_message *m = atomic_exchange(&f->unparsed, NULL); m != NULL; m = m->below) {
+    for (struct feed_message *m = feed_take_unparsed(f); m != NULL; m = m->next) {
         for (size_t i = 0; i < m->resp->n_events; i++) {
             feed_batch_add(&batch, &m->resp->events[i].kv, &m->parsed[i]);
         }
@@ -402,7 +421,7 @@ static void feed_watch_cb(void *ctx,
     kvs_resp_keep(resp);
     *message = (struct feed_message){
         .message = {.deliver = feed_deliver}, .feed = f, .what = what, .resp = resp};
-    while (!atomic_compare_exchange_weak(&f->unparsed, &message->below, message)) {
+    while (!atomic_compare_exchange_weak(&f->unparsed, &message->next, message)) {
     }
     kube_store_post(f->store, &message->message);
 }

@@ -101,6 +101,7 @@ struct feed_batch {
     size_t n;
     size_t bytes;
     const struct kvs_kv *kvs[FEED_BATCH_MAX];
+    struct kube_store_write *writes[FEED_BATCH_MAX]; /* with a draft of the item; may be NULL */
     struct kube_item **items[FEED_BATCH_MAX];
 };
 

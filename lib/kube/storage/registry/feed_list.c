@@ -17,6 +17,7 @@ enum {
     PAGE_KEYS = 250,
     PAGE_PODS = 1000,
     PARSED_BYTES_PER_US = 250,
+    DRAFT_TIMES_CHEAPER = 6,
     BULK_PAGES = 40,
     YIELD_MS = 200
 };
@@ -156,18 +157,23 @@ static void feed_batch_parse(void *ctx, size_t i)
     const struct feed_batch *b = ctx;
     const struct kvs_kv *kv = b->kvs[i];
     const struct kube_feed_target *t = feed_target(b->feed, kv->key);
+    struct kube_item *item;
 
-    if (t != NULL && kube_cache_item(t->cache, feed_key(t, kv->key), kv->value,
-                                     (uint64_t)kv->mod_revision, b->items[i]) != 0) {
-        *b->items[i] = NULL; /* feed_item reports it */
+    if (t == NULL) {
+        return;
+    }
+    item = b->writes[i] == NULL ? NULL : kube_store_finish_draft(b->writes[i], kv);
+    /* feed_item reports a failure. */
+    if (item != NULL || kube_cache_item(t->cache, feed_key(t, kv->key), kv->value,
+                                        (uint64_t)kv->mod_revision, &item) == 0) {
+        kube_cache_pack_ahead(t->cache, item);
+        *b->items[i] = item;
     }
 }
 
 void feed_batch_run(struct feed_batch *b)
 {
-    if (b->n > 1) {
-        loop_parallel(b->feed->loop, b->n, b->bytes / PARSED_BYTES_PER_US, feed_batch_parse, b);
-    }
+    loop_parallel(b->feed->loop, b->n, b->bytes / PARSED_BYTES_PER_US, feed_batch_parse, b);
     feed_batch_init(b, b->feed);
 }
 
@@ -178,12 +184,10 @@ void feed_batch_add(struct feed_batch *b, const struct kvs_kv *kv, struct kube_i
         feed_target(b->feed, kv->key) == NULL) {
         return;
     }
-    *item = kube_store_take_draft(b->feed->store, kv);
-    if (*item == NULL) {
-        b->kvs[b->n] = kv;
-        b->items[b->n++] = item;
-        b->bytes += kv->value.len;
-    }
+    b->writes[b->n] = kube_store_claim_draft(b->feed->store, kv);
+    b->bytes += kv->value.len / (b->writes[b->n] == NULL ? 1 : DRAFT_TIMES_CHEAPER);
+    b->kvs[b->n] = kv;
+    b->items[b->n++] = item;
     if (b->n == FEED_BATCH_MAX) {
         feed_batch_run(b);
     }

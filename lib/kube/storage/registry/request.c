@@ -60,7 +60,7 @@ void kube_request_fini(struct kube_request *q)
     yyjson_mut_doc_free(q->doc);
     kube_custom_copy_free(q->pace.defined);
     kube_item_unref(q->source);
-    kube_item_unref(q->draft.item);
+    kube_store_draft_fini(&q->draft);
     request_across_forget(q);
     kube_status_fini(&q->status);
     buf_fini(&q->json);

@@ -53,18 +53,20 @@ bool request_answers_with_value(const struct kube_request *q)
 
 static bool answer_from_value(struct kube_request *q, uint64_t revision)
 {
-    struct kvs_view value = buf_view(&q->value);
-    size_t at = q->draft.version_at;
-    char version[KUBE_VERSION_MEMBER_MAX];
+    struct kube_store_draft *d = &q->draft;
 
     if (revision == 0 || !request_answers_with_value(q)) {
         return false;
     }
     q->code = request_code(q);
-    (void)buf_reserve(&q->json, value.len + 64);
-    buf_append(&q->json, value.data, at);
-    buf_append_view(&q->json, kube_version_member(revision, version));
-    buf_append_view(&q->json, view_skip(value, at));
+    if (d->text_revision == revision && q->json.len == 0) {
+        buf_fini(&q->json);
+        q->json = d->text;
+        buf_init(&d->text);
+        d->text_revision = 0;
+    } else {
+        kube_version_append(&q->json, buf_view(&q->value), d->version_at, revision);
+    }
     return true;
 }
 

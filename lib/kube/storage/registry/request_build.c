@@ -101,8 +101,7 @@ int request_fresh(struct kube_request *q)
     q->pace.defined = NULL;
     kube_item_unref(q->source);
     q->source = NULL;
-    kube_item_unref(q->draft.item);
-    q->draft = (struct kube_store_draft){0};
+    kube_store_draft_fini(&q->draft);
     q->gone = false;
     q->n_parts = 0;
     buf_clear(&q->warnings);

@@ -104,6 +104,7 @@ static void request_draft(struct kube_request *q)
     }
     if (d->item != NULL) {
         d->item->is_normal = r->custom == NULL && !q->keeps_null_times;
+        d->wants_text = request_answers_with_value(q);
     }
 }
 

@@ -544,35 +544,50 @@ int kube_store_write(struct kube_store *s, struct kube_store_write *w)
     return err;
 }
 
-static struct kube_item *store_finish_draft(struct kube_store_write *w, uint64_t revision)
+void kube_store_draft_fini(struct kube_store_draft *d)
 {
-    struct kube_item *item = w->draft->item;
-    size_t at = w->draft->version_at;
-    struct rcbuf *json = kube_version_splice(w->value, at, at, revision);
-
-    if (json == NULL) {
-        return NULL;
-    }
-    list_remove(&w->drafted);
-    w->draft->item = NULL;
-    item->json = kube_packed_make(json);
-    item->revision = revision;
-    return item;
+    kube_item_unref(d->item);
+    buf_fini(&d->text);
+    *d = (struct kube_store_draft){0};
 }
 
 /* Events come in about the order of the writes. */
-struct kube_item *kube_store_take_draft(struct kube_store *s, const struct kvs_kv *kv)
+struct kube_store_write *kube_store_claim_draft(struct kube_store *s, const struct kvs_kv *kv)
 {
     struct list *at = s->drafted.next;
 
     for (int i = 0; i < DRAFTS_SEARCHED && at != &s->drafted; i++, at = at->next) {
         struct kube_store_write *w = container_of(at, struct kube_store_write, drafted);
 
-        if (view_equal(w->key, kv->key) && view_equal(w->value, kv->value)) {
-            return store_finish_draft(w, (uint64_t)kv->mod_revision);
+        if (w->value.len == kv->value.len && view_equal(w->key, kv->key)) {
+            list_remove(&w->drafted);
+            return w;
         }
     }
     return NULL;
+}
+
+struct kube_item *kube_store_finish_draft(struct kube_store_write *w, const struct kvs_kv *kv)
+{
+    struct kube_store_draft *d = w->draft;
+    struct kube_item *item = d->item;
+    uint64_t revision = (uint64_t)kv->mod_revision;
+    struct rcbuf *json = view_equal(w->value, kv->value)
+                             ? kube_version_splice(w->value, d->version_at, d->version_at, revision)
+                             : NULL;
+
+    if (json == NULL) {
+        return NULL;
+    }
+    if (d->wants_text) {
+        buf_clear(&d->text);
+        kube_version_append(&d->text, w->value, d->version_at, revision);
+        d->text_revision = d->text.failed ? 0 : revision;
+    }
+    d->item = NULL;
+    item->json = kube_packed_make(json);
+    item->revision = revision;
+    return item;
 }
 
 /* --- the end ---------------------------------------------------------------------------------- */

@@ -147,7 +147,13 @@ struct kube_store_part {
 struct kube_store_draft {
     size_t version_at;      /* where its resourceVersion belongs; 0: not known */
     struct kube_item *item; /* kube_item_draft; NULL: none, or a feed has taken it */
+    bool wants_text;
+    struct buf text;        /* if it is wanted: the value with its resourceVersion, from the feed */
+    uint64_t text_revision; /* 0: no feed has made the text */
 };
+
+/* Leaves it all zero. */
+void kube_store_draft_fini(struct kube_store_draft *d);
 
 /* Writes or deletes a key if its mod_revision is `expected` (0: it does not exist), and with it
  * other keys on their own conditions: all that, or nothing. */
@@ -176,8 +182,13 @@ struct kube_store_write {
 /* KVS_E_TOO_LONG: too many parts. KVS_E_UNAVAILABLE: the value cannot be encrypted now. */
 KVS_MUST_USE int kube_store_write(struct kube_store *s, struct kube_store_write *w);
 
-/* The item of `kv`, if a write that is under way has this key, this value and a draft; else NULL.
- */
-KVS_MUST_USE struct kube_item *kube_store_take_draft(struct kube_store *s, const struct kvs_kv *kv);
+/* The write under way that has probably caused `kv`, if it has a draft; else NULL. Each is returned
+ * once. It is valid until the loop delivers another message. */
+struct kube_store_write *kube_store_claim_draft(struct kube_store *s, const struct kvs_kv *kv);
+
+/* The item of `kv`, from the draft of a claimed write; NULL if that has another value, or if memory
+ * is short. Any thread, while the loop waits. */
+KVS_MUST_USE struct kube_item *kube_store_finish_draft(struct kube_store_write *w,
+                                                       const struct kvs_kv *kv);
 
 #endif
