@@ -21,6 +21,7 @@
 #define KUBE_N_KINDS 357
 #define KUBE_N_GROUP_VERSIONS 65
 #define KUBE_N_FLAT_MAX 44
+#define KUBE_N_STRING_BYTES 103870
 
 /* Messages by name, for code that is about one of them. */
 enum kube_message_id {

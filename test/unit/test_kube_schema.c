@@ -249,10 +249,33 @@ static void test_descriptions(void **state)
                      kube_message_id_of(message_of("io.k8s.api.core.v1.ConfigMap")));
 }
 
+/* A name in the tables is known by its address, but only in a message that has it, and whole. */
+static void test_fields_are_found_by_the_address_of_their_name(void **state)
+{
+    (void)state;
+    for (size_t id = 0; id < 2 * kube_n_messages(); id++) {
+        const struct kube_message *m = kube_message_at(id / 2);
+        const struct kube_message *other = kube_message_at((id / 2 + 1) % kube_n_messages());
+
+        for (size_t pos = 0; pos < m->n_flat; pos++) {
+            struct kvs_view name = view_str(kube_field_name(kube_field_flat(m, pos)));
+            char copy[256];
+
+            memcpy(copy, name.data, name.len);
+            assert_int_equal(kube_field_find(m, name, 0), pos);
+            assert_int_equal(kube_field_find(other, name, 0),
+                             kube_field_find(other, view_make(copy, name.len), 0));
+            assert_int_equal(kube_field_find(m, view_make(name.data, name.len - 1), 0),
+                             kube_field_find(m, view_make(copy, name.len - 1), 0));
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_every_kind_is_found),
+        cmocka_unit_test(test_fields_are_found_by_the_address_of_their_name),
         cmocka_unit_test(test_kinds_know_their_relations),
         cmocka_unit_test(test_some_kinds_belong_to_every_group),
         cmocka_unit_test(test_versions_are_in_order_of_preference),

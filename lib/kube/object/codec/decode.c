@@ -5,7 +5,7 @@
 #include "base/view.h"
 #include "kube/object/codec/decode_int.h"
 #include "kube/object/codec/proto_int.h"
-#include "kube/object/json/ring.h"
+#include "kube/object/json/field_key.h"
 #include "kube/schema_sizes.h"
 
 static int decode_message(struct kube_decoder *d,
@@ -131,7 +131,7 @@ static int decode_members(struct kube_decoder *d,
     slots.present = 0;
     for (size_t n = unsafe_yyjson_get_len(object); n > 0; n--, key = key->next->next) {
         yyjson_mut_val *value = key->next;
-        int pos = kube_field_find(m, ring_text(key), (size_t)hint);
+        int pos = field_key_find(m, key, (size_t)hint);
         const struct kube_field *f;
         int err;
 

@@ -1,10 +1,9 @@
 /* Empty values: what Go leaves out, and what it writes for a field that nobody set. */
-#include <stdatomic.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "kube/object/codec/decode_int.h"
-#include "kube/schema_sizes.h"
+#include "kube/object/schema/field_masks.h"
 
 static bool is_wrapper(const struct kube_field *f)
 {
@@ -155,18 +154,9 @@ yyjson_mut_val *kube_decode_zero(yyjson_mut_doc *doc, const struct kube_field *f
 
 uint64_t kube_decode_due(const struct kube_message *m)
 {
-    _Static_assert(KUBE_N_FLAT_MAX < 64, "a bit for each field, and one for `known`");
-    static _Atomic uint64_t cached[KUBE_N_MESSAGES]; /* every thread computes the same */
-    const uint64_t known = UINT64_C(1) << 63;
-    uint64_t due = atomic_load_explicit(&cached[m - kube_table_messages], memory_order_relaxed);
+    static kube_field_masks masks;
 
-    if (due == 0) {
-        for (size_t pos = 0; pos < m->n_flat; pos++) {
-            due |= (uint64_t)is_due(kube_field_flat(m, pos)) << pos;
-        }
-        atomic_store_explicit(&cached[m - kube_table_messages], due | known, memory_order_relaxed);
-    }
-    return due & ~known;
+    return kube_fields_where(m, is_due, masks);
 }
 
 int kube_decode_arrange(yyjson_mut_doc *doc,

@@ -5,8 +5,8 @@
 #include "base/view.h"
 #include "base/unzeroed.h"
 #include "kube/object/codec/decode_int.h"
-#include "kube/object/json/ring.h"
-#include "kube/schema_sizes.h"
+#include "kube/object/json/field_key.h"
+#include "kube/object/schema/field_masks.h"
 #include "kube/object/text/quantity.h"
 
 static int default_message(yyjson_mut_doc *doc,
@@ -77,8 +77,19 @@ static int default_values(yyjson_mut_doc *doc,
  * apart. */
 static bool lacks_default(const struct kube_field *f, yyjson_mut_val *object)
 {
-    return f->default_value != 0 &&
-           kube_decode_is_empty(f, kube_json_get(object, kube_field_name(f)));
+    return kube_decode_is_empty(f, kube_json_get(object, kube_field_name(f)));
+}
+
+static bool has_default(const struct kube_field *f)
+{
+    return f->default_value != 0;
+}
+
+static uint64_t fields_with_defaults(const struct kube_message *m)
+{
+    static kube_field_masks masks;
+
+    return kube_fields_where(m, has_default, masks);
 }
 
 static int
@@ -95,7 +106,7 @@ set_default(yyjson_mut_doc *doc, const struct kube_message *m, size_t pos, yyjso
     }
     slots.present = 0;
     JSON_EACH_KEY(key, object) {
-        int at = kube_field_find(m, ring_text(key), 0);
+        int at = field_key_find(m, key, 0);
 
         if (at >= 0) {
             kube_slots_put(&slots, (size_t)at, key, key->next);
@@ -118,12 +129,14 @@ static int default_message(yyjson_mut_doc *doc,
     if (!yyjson_mut_is_obj(object)) {
         return 0;
     }
-    for (size_t pos = 0; err == 0 && pos < m->n_flat; pos++) {
+    for (uint64_t left = fields_with_defaults(m); err == 0 && left != 0; left &= left - 1) {
+        size_t pos = (size_t)__builtin_ctzll(left);
+
         err = lacks_default(kube_field_flat(m, pos), object) ? set_default(doc, m, pos, object) : 0;
     }
     JSON_EACH_KEY(key, object) {
         const struct kube_field *f =
-            unsafe_yyjson_is_ctn(key->next) ? kube_field_named(m, ring_text(key)) : NULL;
+            unsafe_yyjson_is_ctn(key->next) ? field_key_named(m, key) : NULL;
 
         if (err == 0 && f != NULL) {
             err = default_values(doc, f, key->next, depth + 1);
@@ -141,17 +154,16 @@ int kube_default(yyjson_mut_doc *doc, const struct kube_message *message, yyjson
 /* NOLINTNEXTLINE(misc-no-recursion) */
 void kube_null_empty_lists(const struct kube_message *message, yyjson_mut_val *value)
 {
-    yyjson_mut_arr_iter items = yyjson_mut_arr_iter_with(value);
-    yyjson_mut_obj_iter members = yyjson_mut_obj_iter_with(value);
-    yyjson_mut_val *next;
+    size_t n = yyjson_mut_is_ctn(value) ? unsafe_yyjson_get_len(value) : 0;
+    yyjson_mut_val *next = n == 0 ? NULL : ring_first(value);
 
-    while ((next = yyjson_mut_arr_iter_next(&items)) != NULL) {
+    for (; n > 0 && unsafe_yyjson_is_arr(value); n--, next = next->next) {
         kube_null_empty_lists(message, next);
     }
-    while ((next = yyjson_mut_obj_iter_next(&members)) != NULL) {
-        yyjson_mut_val *inner = yyjson_mut_obj_iter_get_val(next);
+    for (; n > 0; n--, next = next->next->next) {
+        yyjson_mut_val *inner = next->next;
         const struct kube_field *f =
-            yyjson_mut_is_ctn(inner) ? kube_field_named(message, ring_text(next)) : NULL;
+            unsafe_yyjson_is_ctn(inner) ? field_key_named(message, next) : NULL;
 
         if (f == NULL || f->shape == KUBE_SHAPE_MAP) {
             continue;

@@ -16,7 +16,7 @@
 #include "base/arena.h"
 #include "base/attr.h"
 #include "base/buf.h"
-#include "kvstore/types.h"
+#include "base/view.h"
 
 /* What a request may be at most: kube-apiserver's limit on bodies, and a depth that leaves room
  * under a thread's stack. Stored objects may be larger than a request, never deeper. */
@@ -82,11 +82,21 @@ bool kube_json_equal(yyjson_mut_val *a, yyjson_mut_val *b);
 KVS_MUST_USE yyjson_mut_val *kube_json_copy(yyjson_mut_doc *doc, yyjson_mut_val *value);
 
 /* Member of an object by name, NULL if absent or `object` is none (or NULL). */
-yyjson_mut_val *kube_json_get(yyjson_mut_val *object, const char *name);
 yyjson_mut_val *kube_json_get_view(yyjson_mut_val *object, struct kvs_view name);
 
+/* The same. It is inline so that the compiler supplies the length of a literal. */
+static inline yyjson_mut_val *kube_json_get(yyjson_mut_val *object, const char *name)
+{
+    return kube_json_get_view(object, view_str(name));
+}
+
 /* A member's text; {NULL, 0} if it is absent or not a string. */
-struct kvs_view kube_json_get_str(yyjson_mut_val *object, const char *name);
+struct kvs_view kube_json_get_text(yyjson_mut_val *object, struct kvs_view name);
+
+static inline struct kvs_view kube_json_get_str(yyjson_mut_val *object, const char *name)
+{
+    return kube_json_get_text(object, view_str(name));
+}
 
 /* The text of a string value, {NULL, 0} of anything else. */
 struct kvs_view kube_json_str(yyjson_mut_val *value);

@@ -2,6 +2,7 @@
 
 #include "base/poison.h"
 #include "kube/object/json/ring.h"
+#include "kube/object/schema/schema.h"
 
 enum {
     /* Longer strings are copied, so that a document's memory limit also bounds its text. */
@@ -110,6 +111,9 @@ static bool can_share(const yyjson_mut_doc *doc, struct kvs_view text)
 {
     const yyjson_str_chunk *chunk = doc->str_pool.chunks;
 
+    if (kube_is_schema_string(text.data)) {
+        return ((const char *)text.data)[text.len] == '\0';
+    }
     for (int i = 0; chunk != NULL && i < CHUNKS_SEARCHED; i++, chunk = chunk->next) {
         if ((uintptr_t)text.data - (uintptr_t)chunk < chunk->chunk_size) {
             return text.len <= SHARED_BYTES_MAX && ((const char *)text.data)[text.len] == '\0';

@@ -20,7 +20,8 @@ struct kvs_view kube_json_str(yyjson_mut_val *value)
 }
 
 /* Among the `n` members from `key` on. */
-static inline yyjson_mut_val *member_find(yyjson_mut_val *key, size_t n, struct kvs_view name)
+__attribute__((noinline)) static yyjson_mut_val *
+member_find(yyjson_mut_val *key, size_t n, struct kvs_view name)
 {
     for (; n > 0; n--, key = key->next->next) {
         if (short_equal(ring_text(key), name)) {
@@ -30,36 +31,23 @@ static inline yyjson_mut_val *member_find(yyjson_mut_val *key, size_t n, struct 
     return NULL;
 }
 
+/* Most names that are looked up are absent. The lengths alone mostly show that. */
 yyjson_mut_val *kube_json_get_view(yyjson_mut_val *object, struct kvs_view name)
 {
     size_t n = name.data == NULL ? 0 : yyjson_mut_obj_size(object);
 
-    return n == 0 ? NULL : member_find(ring_first(object), n, name);
-}
-
-__attribute__((noinline)) static yyjson_mut_val *
-member_named(yyjson_mut_val *key, const char *name, size_t n)
-{
-    return member_find(key, n, view_str(name));
-}
-
-/* Most names that are looked up are absent, and need neither their length nor a stack frame. */
-yyjson_mut_val *kube_json_get(yyjson_mut_val *object, const char *name)
-{
-    size_t n = yyjson_mut_obj_size(object);
-
     for (yyjson_mut_val *key = n == 0 ? NULL : ring_first(object); n > 0; n--) {
-        if (ring_text(key).len == 0 || key->uni.str[0] == name[0]) {
-            return member_named(key, name, n);
+        if (ring_text(key).len == name.len) {
+            return member_find(key, n, name);
         }
         key = key->next->next;
     }
     return NULL;
 }
 
-struct kvs_view kube_json_get_str(yyjson_mut_val *object, const char *name)
+struct kvs_view kube_json_get_text(yyjson_mut_val *object, struct kvs_view name)
 {
-    return kube_json_str(kube_json_get(object, name));
+    return kube_json_str(kube_json_get_view(object, name));
 }
 
 bool kube_json_is(yyjson_mut_val *object, const char *name, const char *text)

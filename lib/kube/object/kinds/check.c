@@ -45,23 +45,23 @@ void check_say_text(const struct check *c, const char *name, struct buf *text, c
 
 /* --- places ----------------------------------------------------------------------------------- */
 
-void check_enter(const struct check *c,
-                 const char *name,
-                 struct kube_path *ret_path,
-                 struct check *ret)
+void check_enter_view(const struct check *c,
+                      struct kvs_view name,
+                      struct kube_path *ret_path,
+                      struct check *ret)
 {
-    *ret_path = kube_path_child(c->path, name);
+    *ret_path = (struct kube_path){.parent = c->path, .name = name};
     *ret = (struct check){.change = c->change,
                           .errors = c->errors,
                           .path = ret_path,
-                          .object = kube_json_get(c->object, name),
-                          .old = kube_json_get(c->old, name)};
+                          .object = kube_json_get_view(c->object, name),
+                          .old = c->old == NULL ? NULL : kube_json_get_view(c->old, name)};
 }
 
-void check_each(const struct check *c, const char *list, check_item_fn *fn, void *ctx)
+void check_each_view(const struct check *c, struct kvs_view list, check_item_fn *fn, void *ctx)
 {
-    struct kube_path path = kube_path_child(c->path, list);
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(c->object, list));
+    struct kube_path path = {.parent = c->path, .name = list};
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get_view(c->object, list));
     struct kube_keymap seen;
     yyjson_mut_val *object;
 
@@ -143,15 +143,16 @@ bool check_required(const struct check *c, const char *name)
 
 void check_one_of(const struct check *c, const char *name, const char *const *supported, size_t n)
 {
-    struct kube_path path = kube_path_child(c->path, name);
     struct kvs_view text = kube_json_get_str(c->object, name);
 
-    for (size_t i = 0; i < n; i++) {
+    for (size_t i = 0; text.len > 0 && i < n; i++) {
         if (view_equal_str(text, supported[i])) {
             return;
         }
     }
     if (text.len > 0) {
+        struct kube_path path = kube_path_child(c->path, name);
+
         kube_errors_not_supported(c->errors, &path, kube_bad_string(text), supported, n);
     }
 }
@@ -168,10 +169,11 @@ void check_required_one_of(const struct check *c,
 
 void check_text(const struct check *c, const char *name, struct kvs_view text, kube_name_fn grammar)
 {
-    struct kube_path path = kube_path_child(c->path, name);
     struct kube_name_messages messages;
 
     if (!grammar(text, &messages)) {
+        struct kube_path path = kube_path_child(c->path, name);
+
         kube_errors_names(c->errors, &path, text, &messages);
     }
 }

@@ -77,14 +77,26 @@ void check_print_int_or_string(struct buf *out, yyjson_mut_val *value);
 void check_say_text(const struct check *c, const char *name, struct buf *text, const char *why);
 
 /* A member as a place of its own: fills `ret` and its path. */
-void check_enter(const struct check *c,
-                 const char *name,
-                 struct kube_path *ret_path,
-                 struct check *ret);
+void check_enter_view(const struct check *c,
+                      struct kvs_view name,
+                      struct kube_path *ret_path,
+                      struct check *ret);
+
+static inline void
+check_enter(const struct check *c, const char *name, struct kube_path *ret_path, struct check *ret)
+{
+    check_enter_view(c, view_str(name), ret_path, ret);
+}
 
 /* Each item of a list member, with its index in the path. */
 typedef void check_item_fn(const struct check *item, void *ctx);
-void check_each(const struct check *c, const char *list, check_item_fn *fn, void *ctx);
+void check_each_view(const struct check *c, struct kvs_view list, check_item_fn *fn, void *ctx);
+
+static inline void check_each(const struct check *c, const char *list, check_item_fn *fn, void *ctx)
+{
+    check_each_view(c, view_str(list), fn, ctx);
+}
+
 /* True if an item of the same list before this one had this text in `field`: to be asked once for
  * each item. A request may hold a hundred thousand of them, so they are looked up. */
 bool check_seen(const struct check *item, const char *field);

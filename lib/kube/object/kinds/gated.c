@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "kube/object/json/ring.h"
+#include "kube/object/json/field_key.h"
 #include "kube/object/kinds/pods/pod_int.h"
 #include "kube/object/kinds/warn.h"
 #include "kube/object/meta/object_meta.h"
@@ -210,7 +210,7 @@ static bool walk(struct walk *w, /* NOLINT(misc-no-recursion) */
     }
     while ((key = yyjson_mut_obj_iter_next(&members)) != NULL) {
         yyjson_mut_val *value = yyjson_mut_obj_iter_get_val(key);
-        const struct kube_field *f = kube_field_named(m, kube_json_str(key));
+        const struct kube_field *f = field_key_named(m, key);
 
         if (f == NULL || (visit(w, message, f, value, path) &&
                           (!is_entered(f, path) || walk_field(w, f, value, path)))) {

@@ -6,8 +6,7 @@
 #include "base/view.h"
 #include "kube/object/json/zero.h"
 #include "kube/object/kinds/warn.h"
-#include "kube/object/schema/schema.h"
-#include "kube/schema_sizes.h"
+#include "kube/object/schema/field_masks.h"
 
 #define CONTROLLERS "not supported by Keelson's controller manager"
 #define KUBELET     "not supported on nodes that run Keelson's kubelet"
@@ -69,47 +68,71 @@ static bool is_usual(const struct unsupported *u, yyjson_mut_val *value)
            view_equal_str(buf_view(&json), u->usual);
 }
 
-/* A bit for each message of the table, modulo 64. That rules out most others. */
-static uint64_t listed_messages(void)
+static bool is_listed(size_t message)
 {
-    uint64_t bits = 0;
-
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
-        bits |= UINT64_C(1) << table[i].message % 64;
+        if (table[i].message == message) {
+            return true;
+        }
     }
-    return bits;
+    return false;
+}
+
+/* Some messages contain themselves, so each is visited once. */
+/* NOLINTNEXTLINE(misc-no-recursion) */
+static bool leads_to_listed(const struct kube_field *f, bool visited[KUBE_N_MESSAGES])
+{
+    const struct kube_message *m = kube_field_message(f);
+
+    if (m == NULL || f->shape == KUBE_SHAPE_MAP || visited[f->target]) {
+        return false;
+    }
+    visited[f->target] = true;
+    for (size_t pos = 0; pos < m->n_flat; pos++) {
+        if (leads_to_listed(kube_field_flat(m, pos), visited)) {
+            return true;
+        }
+    }
+    return is_listed(f->target);
+}
+
+static bool is_entered(const struct kube_field *f)
+{
+    bool visited[KUBE_N_MESSAGES] = {false};
+
+    return leads_to_listed(f, visited);
 }
 
 /* The reader of the object has limited its depth. */
 static void walk(const struct kube_message *m, /* NOLINT(misc-no-recursion) */
                  yyjson_mut_val *value,
                  const struct kube_path *path,
-                 uint64_t listed,
                  bool has_nodes,
                  struct buf *out)
 {
+    static kube_field_masks masks;
+    uint64_t entered = kube_fields_where(m, is_entered, masks);
     size_t id = kube_message_id_of(m);
 
     JSON_EACH(next, value) {
         struct kube_path at = kube_path_index(path, JSON_INDEX(next));
 
-        walk(m, next, &at, listed, has_nodes, out);
+        walk(m, next, &at, has_nodes, out);
     }
-    for (size_t i = 0; (listed >> id % 64 & 1) != 0 && i < ARRAY_LEN(table); i++) {
-        if (table[i].message == id && (has_nodes || strcmp(table[i].warning, KUBELET) != 0) &&
-            !is_usual(&table[i], kube_json_get(value, table[i].field))) {
+    for (size_t i = 0; yyjson_mut_is_obj(value) && i < ARRAY_LEN(table); i++) {
+        if (table[i].message == id && !is_usual(&table[i], kube_json_get(value, table[i].field)) &&
+            (has_nodes || strcmp(table[i].warning, KUBELET) != 0)) {
             warn_at(out, path, table[i].field, table[i].warning);
         }
     }
     JSON_EACH_KEY(next, value) {
-        yyjson_mut_val *inner = yyjson_mut_obj_iter_get_val(next);
-        const struct kube_field *f =
-            yyjson_mut_is_ctn(inner) ? kube_field_named(m, kube_json_str(next)) : NULL;
+        int pos = yyjson_mut_is_ctn(next->next) ? kube_field_find(m, kube_json_str(next), 0) : -1;
 
-        if (f != NULL && f->type == KUBE_TYPE_MESSAGE && f->shape != KUBE_SHAPE_MAP) {
+        if (pos >= 0 && (entered >> pos & 1) != 0) {
+            const struct kube_field *f = kube_field_flat(m, (size_t)pos);
             struct kube_path at = kube_path_child(path, kube_field_name(f));
 
-            walk(kube_field_message(f), inner, &at, listed, has_nodes, out);
+            walk(kube_field_message(f), next->next, &at, has_nodes, out);
         }
     }
 }
@@ -135,6 +158,6 @@ void kube_warn_unsupported(const struct kube_resource *resource,
     }
     f = kube_field_named(kube_kind_message(kind), view_str(name));
     if (f != NULL && f->type == KUBE_TYPE_MESSAGE) {
-        walk(kube_field_message(f), spec, &path, listed_messages(), has_nodes, out);
+        walk(kube_field_message(f), spec, &path, has_nodes, out);
     }
 }

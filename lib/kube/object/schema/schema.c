@@ -219,12 +219,19 @@ __attribute__((noinline)) static int field_search(const struct kube_message *m,
     return -1;
 }
 
-/* tools/kube-schema computes the same mark. */
-int kube_field_find(const struct kube_message *m, struct kvs_view name, size_t hint)
+/* Where a name was found last. A guess is checked, so any thread may overwrite it. */
+static _Atomic uint8_t *guess_for(uint32_t hash)
 {
     enum { GUESS_BITS = 13 };
-    /* Where names were found last. A guess is checked, so any thread may overwrite it. */
     static _Atomic uint8_t guesses[1 << GUESS_BITS];
+
+    return &guesses[hash * 0x9e3779b1U >> (32 - GUESS_BITS)];
+}
+
+/* tools/kube-schema computes the same mark. */
+__attribute__((noinline)) static int
+field_by_text(const struct kube_message *m, struct kvs_view name, size_t hint)
+{
     const uint8_t *at = name.data;
     _Atomic uint8_t *guess;
     size_t mark;
@@ -234,9 +241,36 @@ int kube_field_find(const struct kube_message *m, struct kvs_view name, size_t h
         return -1;
     }
     mark = name.len << 8 | (uint8_t)(at[0] + 3 * at[name.len / 2] + 7 * at[name.len - 1]);
-    guess = &guesses[(uint32_t)(mark << 16 | m->first_flat) * 0x9e3779b1U >> (32 - GUESS_BITS)];
+    guess = guess_for((uint32_t)(mark << 16 | m->first_flat));
     pos = atomic_load_explicit(guess, memory_order_relaxed);
     return field_is(m, pos, name, mark) ? (int)pos : field_search(m, name, mark, hint, guess);
+}
+
+__attribute__((noinline)) static int
+field_learn(const struct kube_message *m, struct kvs_view name, size_t hint, _Atomic uint8_t *guess)
+{
+    int pos = field_by_text(m, name, hint);
+
+    atomic_store_explicit(guess, (uint8_t)pos, memory_order_relaxed);
+    return pos;
+}
+
+int kube_field_find(const struct kube_message *m, struct kvs_view name, size_t hint)
+{
+    _Atomic uint8_t *guess;
+    uint32_t at;
+    size_t pos;
+
+    if (!kube_is_schema_string(name.data)) {
+        return field_by_text(m, name, hint);
+    }
+    at = (uint32_t)((const char *)name.data - kube_table_strings);
+    guess = guess_for(at << 13 ^ m->first_flat);
+    pos = atomic_load_explicit(guess, memory_order_relaxed);
+    return pos < m->n_flat && kube_field_flat(m, pos)->name == at &&
+                   (size_t)(kube_table_marks[m->first_flat + pos] >> 8) == name.len
+               ? (int)pos
+               : field_learn(m, name, hint, guess);
 }
 
 const struct kube_field *kube_field_named(const struct kube_message *m, struct kvs_view name)

@@ -9,11 +9,18 @@
 #include <stddef.h>
 
 #include "kube/object/schema/schema_table.h"
+#include "kube/schema_sizes.h"
 #include "kvstore/types.h"
 
 static inline const char *kube_string(uint32_t at)
 {
     return kube_table_strings + at;
+}
+
+/* Whether `text` points into the tables, and so lives for ever. */
+static inline bool kube_is_schema_string(const void *text)
+{
+    return (uintptr_t)text - (uintptr_t)kube_table_strings < KUBE_N_STRING_BYTES;
 }
 
 /* ---- kinds ---- */

@@ -24,7 +24,12 @@ struct pod_rules {
 void pod_check_spec(const struct check *spec, yyjson_mut_val *pod);
 
 /* A string member; never NULL. */
-struct kvs_view pod_text(yyjson_mut_val *object, const char *name);
+static inline struct kvs_view pod_text(yyjson_mut_val *object, const char *name)
+{
+    struct kvs_view text = kube_json_get_str(object, name);
+
+    return text.data == NULL ? view_str("") : text;
+}
 
 /* An error about a member, with a formatted message that is cut at 4 kB. */
 void pod_say(const struct check *c,

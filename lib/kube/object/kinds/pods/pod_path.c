@@ -7,13 +7,6 @@
 
 /* --- strings and errors ----------------------------------------------------------------------- */
 
-struct kvs_view pod_text(yyjson_mut_val *object, const char *name)
-{
-    struct kvs_view text = kube_json_get_str(object, name);
-
-    return text.data == NULL ? view_str("") : text;
-}
-
 void pod_say(
     const struct check *c, const char *name, struct kube_bad_value value, const char *format, ...)
 {
