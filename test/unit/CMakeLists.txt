@@ -47,7 +47,7 @@ target_link_libraries(kvs_kube_world PUBLIC kvs_kube_runner PkgConfig::CMOCKA PR
 kvs_tests_need("kube_(runner.*|controllers.*|cloud)" DEPS kube_world)
 kvs_tests_need("kube_(controllers_(cluster|workloads|autoscale|balancer|latest|signers)|cloud)"
   SRCS controller_script.c DEFINE CONTROLLER_SCRIPTS="${here}/controllers")
-kvs_tests_need("kube_controllers_(trouble|shortage)" DEPS kube_scheduler_driver)
+kvs_tests_need("kube_controllers_(trouble|shortage|start)" DEPS kube_scheduler_driver)
 kvs_tests_need(kube_controllers_fixes SRCS controller_script.c DEFINE CONTROLLER_SCRIPTS="${here}/controllers")
 kvs_tests_need(kube_controllers_cost WRAP kube_json_read_into kube_item_label kube_label_selector_matches_labels)
 kvs_tests_need("kube_scheduler(_queue|_model)?" DEFINE SCHEDULER_CASES="${here}/scheduler")

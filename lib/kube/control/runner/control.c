@@ -14,6 +14,7 @@ enum {
     SYNCS_MAX = 64,
     CALLS_MAX = 256,
     SYNCS_PER_TURN = 32, /* answers and watches come first */
+    TURN_MS = 50,        /* no further list or sync begins in a turn after this time */
     RESTING_MAX = 4096,
     SLOW_RUNS_MAX = 1024, /* of one controller */
     NS_PER_MS = 1000000,
@@ -47,6 +48,7 @@ static void follow_readable(struct kube_cache_watch *watch)
     }
     if (kube_cache_watch_expired(f->cache, watch)) {
         f->worker->stale = true;
+        f->worker->control->n_listed = 0;
     }
     if (f->worker->stale || f->cache->resource->id == KUBE_RES_CUSTOM_RESOURCE_DEFINITION) {
         loop_hook_mark(&f->worker->control->hook);
@@ -211,9 +213,33 @@ static bool worker_can_run(const struct control_worker *w)
     return w->n_slow_runs < SLOW_RUNS_MAX;
 }
 
+/* False if some controllers are left for the next turn. If all listed a large cluster in one, a
+ * slow machine would miss the renewal of the leader's lease, and start again for ever. */
+static bool control_list_stale(struct control *c, uint64_t until_ns)
+{
+    bool has_listed = false;
+
+    for (; c->n_listed < c->n_workers; c->n_listed++) {
+        struct control_worker *w = &c->workers[c->n_listed];
+
+        if (!w->stale) {
+            continue;
+        }
+        if (has_listed && clock_ns(c->options.clock) >= until_ns) {
+            return false;
+        }
+        control_map_vanished(c);
+        worker_list(w);
+        has_listed = true;
+    }
+    c->n_listed = 0;
+    return true;
+}
+
 static void control_turn(struct loop_hook *h)
 {
     struct control *c = container_of(h, struct control, hook);
+    uint64_t until_ns = clock_ns(c->options.clock) + (uint64_t)TURN_MS * NS_PER_MS;
     size_t idle = 0;
 
     if (!c->started || c->closing) {
@@ -223,11 +249,9 @@ static void control_turn(struct loop_hook *h)
         loop_timer_start(&c->timer, LOADING_RETRY_MS);
         return;
     }
-    for (size_t i = 0; i < c->n_workers; i++) {
-        if (c->workers[i].stale) {
-            control_map_vanished(c);
-            worker_list(&c->workers[i]);
-        }
+    if (!control_list_stale(c, until_ns)) {
+        loop_hook_mark(&c->hook);
+        return;
     }
     if (!control_follow_customs(c)) {
         loop_timer_start(&c->timer, STALE_RETRY_MS);
@@ -241,7 +265,7 @@ static void control_turn(struct loop_hook *h)
         if (k != NULL) {
             control_run_key(w, k);
             idle = 0;
-            n++;
+            n = clock_ns(c->options.clock) < until_ns ? n + 1 : SYNCS_PER_TURN;
         } else if (++idle == c->n_workers) {
             break;
         }
@@ -275,7 +299,8 @@ bool control_is_idle(const struct control *c)
     for (size_t i = 0; i < c->n_workers; i++) {
         events += control_events_pending(c->workers[i].events);
     }
-    return c->started && c->n_ready == 0 && c->n_busy == 0 && c->n_behind == 0 && events == 0;
+    return c->started && c->n_listed == 0 && c->n_ready == 0 && c->n_busy == 0 &&
+           c->n_behind == 0 && events == 0;
 }
 
 /* --- life ------------------------------------------------------------------------------------- */

@@ -112,6 +112,7 @@ struct control {
     struct list starved; /* runs that wait for a call to end */
     struct list hurries; /* hurry.c */
     size_t next;         /* worker whose turn it is */
+    size_t n_listed;     /* workers that an unfinished round of listing has passed */
     uint64_t catalog;    /* generation of the custom resources that are followed */
     bool has_deleted;    /* among those */
     bool started;

@@ -129,10 +129,40 @@ static int feed_follow(struct driver_feed *f, size_t *budget)
 
 /* ---- a new start ---- */
 
+static int feed_begin(struct driver_feed *f)
+{
+    f->seen = f->cache->revision;
+    f->unread_at = (struct kube_keymap_at){0};
+    f->unread = kube_cache_snapshot(f->cache);
+    return f->unread == NULL ? KVS_E_NOMEM
+                             : kube_cache_watch_open(f->cache, &f->watch, f->seen, feed_readable);
+}
+
+/* Applies up to `*budget` of the objects that feed_begin found. */
+static int feed_read(struct driver_feed *f, size_t *budget)
+{
+    int err = 0;
+
+    while (err == 0 && *budget > 0 && f->unread != NULL) {
+        const struct kube_item *item = kube_keymap_next(&f->unread->objects, &f->unread_at, NULL);
+
+        if (item == NULL) {
+            kube_snapshot_unref(f->unread);
+            f->unread = NULL;
+        } else {
+            err = feed_apply(f, item, false);
+            --*budget;
+        }
+    }
+    return err;
+}
+
 static void driver_forget(struct sched_driver *d)
 {
     for (size_t i = 0; d->watching && i < SCHED_KIND_COUNT; i++) {
         kube_cache_watch_close(&d->feeds[i].watch);
+        kube_snapshot_unref(d->feeds[i].unread);
+        d->feeds[i].unread = NULL;
     }
     d->watching = false;
     d->consulting = false;
@@ -169,8 +199,22 @@ static int driver_load(struct sched_driver *d)
     }
     d->watching = err == 0;
     for (d->n_feeds = 0; err == 0 && d->n_feeds < SCHED_DEVICE_CLASS; d->n_feeds++) {
-        err = feed_catch_up(&d->feeds[d->n_feeds]);
+        err = feed_begin(&d->feeds[d->n_feeds]);
     }
+    return err;
+}
+
+/* A large cluster takes many turns. In a single one, a slow machine would miss the renewal of the
+ * leader's lease, and start again for ever. */
+static int driver_read_on(struct sched_driver *d, bool *ret_has_more)
+{
+    size_t budget = DRIVER_EVENTS_MAX;
+    int err = 0;
+
+    for (size_t i = 0; err == 0 && i < d->n_feeds; i++) {
+        err = feed_read(&d->feeds[i], &budget);
+    }
+    *ret_has_more = budget == 0;
     return err;
 }
 
@@ -311,6 +355,7 @@ static void driver_set_timer(struct sched_driver *d)
 static void driver_turn(struct loop_hook *h)
 {
     struct sched_driver *d = container_of(h, struct sched_driver, hook);
+    bool has_unread = false;
     int err = 0;
 
     if (d->closing) {
@@ -321,6 +366,11 @@ static void driver_turn(struct loop_hook *h)
             return;
         }
         err = driver_load(d);
+    }
+    err = err != 0 ? err : driver_read_on(d, &has_unread);
+    if (err == 0 && has_unread) {
+        loop_hook_mark(&d->hook);
+        return;
     }
     err = err != 0 || d->consulting ? err : driver_follow(d);
     err = err != 0 ? err : driver_decide(d);

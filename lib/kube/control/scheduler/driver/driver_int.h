@@ -13,7 +13,9 @@ struct driver_feed {
     enum sched_kind kind;
     struct kube_cache *cache;
     struct kube_cache_watch watch;
-    uint64_t seen; /* revision up to which the mind knows everything */
+    uint64_t seen; /* revision up to which the mind knows everything, once `unread` is NULL */
+    struct kube_snapshot *unread; /* the objects at a new start, until all have been applied */
+    struct kube_keymap_at unread_at;
 };
 
 struct driver_timing {
