@@ -5,6 +5,7 @@ from access import APPLY, Client, expect_none, minor_version
 from cases_api import expect
 from cases_custom import DEFINITIONS, WIDGETS, define
 from cases_expressions import POLICIES, policy, ruled, validation, verdict, with_schema
+from harness.checks import equal
 from harness.kube import STEP_S
 from harness.processes import wait_until
 from harness.upstream import UpstreamApiServer
@@ -193,6 +194,27 @@ def case_upstream134_only_the_first_deletion_is_a_generation(server):
     server.call("POST", f"{CORE}/pods", named("ending", spec={**WORKLOAD["template"]["spec"], "nodeName": "n"}))
     found = [server.call("DELETE", f"{CORE}/pods/ending?gracePeriodSeconds={s}")[1]["metadata"]["generation"] for s in (30, 9, 0)]
     expect(found == [2, 2, 2], found)
+
+
+def case_upstream134_a_deletion_answers_with_its_own_version(server):
+    """Not so the update that removes the last finalizer, or a dry run."""
+    accounts = f"{CORE}/serviceaccounts"
+
+    def version(answer):
+        return answer["metadata"]["resourceVersion"]
+
+    created = server.create(accounts, named("default"))
+    equal(version(server.must("DELETE", f"{accounts}/default?dryRun=All")), version(created))
+    for path, body in (f"{CORE}/pods", named("p", spec=WORKLOAD["template"]["spec"])), (accounts, named("a")):
+        watch = server.watch(f"{path}?watch=1&resourceVersion={version(server.create(path, body))}")
+        deleted = server.must("DELETE", f"{path}/{body['metadata']['name']}")
+        while (event := watch.next())["type"] != "DELETED":
+            pass
+        watch.close()
+        equal(version(deleted), version(event["object"]))
+    server.create(accounts, {"metadata": {"name": "held", "finalizers": ["example.com/f"]}})
+    marked = server.must("DELETE", f"{accounts}/held")
+    equal(version(server.must("PATCH", f"{accounts}/held", {"metadata": {"finalizers": None}})), version(marked))
 
 
 def case_upstream_later_limits_do_not_block_finalizers(server):

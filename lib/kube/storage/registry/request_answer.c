@@ -85,8 +85,12 @@ int request_answer_write(struct kube_request *q, uint64_t revision)
     if (answer_from_value(q, revision)) {
         return REQUEST_ANSWERED;
     }
+    /* An update that removes the last finalizer shows the version before it, as in Kubernetes. */
+    if (q->gone && q->route->action != KUBE_ACTION_DELETE) {
+        revision = 0;
+    }
     err = request_restore_doc(q);
-    return err != 0 ? err : request_answer(q, request_code(q), q->gone ? 0 : revision);
+    return err != 0 ? err : request_answer(q, request_code(q), revision);
 }
 
 int request_answer_same(struct kube_request *q)
