@@ -29,6 +29,8 @@ static struct {
     unsigned n_asked;
     unsigned n_answered;
     kvs_range_cb cb;
+    unsigned limit[PAGES];
+    unsigned in_time;     /* keys of an answer at most */
     unsigned from[PAGES]; /* first object of what each has asked for */
     struct list posted;
 } world;
@@ -76,8 +78,12 @@ int kube_store_range(struct kube_store *s,
 
     (void)s;
     assert_int_equal(req->revision, 7);
-    (void)sscanf((const char *)req->key.data, "/registry/pods/a/p%u", &number);
-    world.from[i] = r->n_asked++ == 0 ? 0 : number + 1;
+    r->n_asked++;
+    world.from[i] = req->key.len > strlen("/registry/pods/") &&
+                            sscanf(req->key.data, "/registry/pods/a/p%u", &number) == 1
+                        ? number + 1
+                        : 0;
+    world.limit[i] = (unsigned)req->limit;
     world.asked[world.n_asked++] = i;
     world.cb = cb;
     return 0;
@@ -104,9 +110,10 @@ static void answer(void)
 {
     static struct kvs_kv kvs[OBJECTS];
     static char texts[OBJECTS][2][64];
-    const struct kvs_error none = {0};
     unsigned i = world.asked[world.n_answered++];
-    unsigned n = OBJECTS - world.from[i] < 250 ? OBJECTS - world.from[i] : 250;
+    unsigned n =
+        OBJECTS - world.from[i] < world.limit[i] ? OBJECTS - world.from[i] : world.limit[i];
+    const struct kvs_error error = {.code = n > world.in_time ? KVS_E_DEADLINE_EXCEEDED : 0};
     struct kvs_range_resp resp = {.kvs = kvs, .n_kvs = n, .more = world.from[i] + n < OBJECTS};
 
     for (unsigned k = 0; k < n; k++) {
@@ -118,7 +125,7 @@ static void answer(void)
         kvs[k] = (struct kvs_kv){
             .key = view_str(texts[k][0]), .value = view_str(texts[k][1]), .mod_revision = 5};
     }
-    world.cb(&world.readers[i].page, &none, &resp);
+    world.cb(&world.readers[i].page, &error, error.code == 0 ? &resp : NULL);
     while (!list_empty(&world.posted)) {
         struct list *node = list_pop_front(&world.posted);
         struct kube_store_message *m = list_entry(node, struct kube_store_message, node);
@@ -134,12 +141,22 @@ static void on_page(struct kube_page *p)
     container_of(p, struct reader, page)->n_ended++;
 }
 
+static uint64_t no_time(void *ctx)
+{
+    (void)ctx;
+    return 0;
+}
+
+static const struct clock still = {no_time, no_time, NULL};
+
 static int set_up(void **state)
 {
     (void)state;
     memset(&world, 0, sizeof world);
     list_init(&world.posted);
     list_init(&world.registry.paging);
+    world.in_time = OBJECTS;
+    world.registry.clock = &still;
     world.registry.prefix = (char *)(uintptr_t) "/registry/";
     for (unsigned i = 0; i < PAGES; i++) {
         struct reader *r = &world.readers[i];
@@ -199,4 +216,31 @@ TEST_WITH(test_nothing_is_read_for_nobody, set_up, tear_down)
         assert_int_equal(world.readers[i].n_asked, i == 3 ? 3 : was_asked);
         assert_int_equal(world.readers[i].page.status, i == 3 ? 0 : KVS_E_CANCELED);
     }
+}
+
+static void answer_only_the_first_reader(void)
+{
+    for (unsigned i = 1; i < PAGES; i++) {
+        world.readers[i].page.dropped = true;
+    }
+    while (world.n_answered < world.n_asked) {
+        answer();
+    }
+    assert_int_equal(world.readers[0].n_ended, 1);
+}
+
+TEST_WITH(test_a_slow_store_is_asked_for_less, set_up, tear_down)
+{
+    world.in_time = 200;
+    answer_only_the_first_reader();
+    assert_int_equal(world.readers[0].page.status, 0);
+    assert_int_equal(world.readers[0].page.n, OBJECTS);
+}
+
+TEST_WITH(test_a_silent_store_is_an_error, set_up, tear_down)
+{
+    world.in_time = 0;
+    answer_only_the_first_reader();
+    assert_int_equal(world.readers[0].page.status, KVS_E_DEADLINE_EXCEEDED);
+    assert_int_equal(world.limit[0], 1);
 }

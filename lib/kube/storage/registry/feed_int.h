@@ -5,6 +5,7 @@
 #include <stdatomic.h>
 
 #include "kube/storage/registry/feed.h"
+#include "kube/storage/registry/page_size.h"
 #include "kube/storage/registry/progress.h"
 
 enum feed_state {
@@ -30,6 +31,7 @@ struct kube_feed {
     struct kube_store_message page;
     bool page_under_way;
     unsigned n_pages;
+    struct kube_page_size page_size;
     bool by_target; /* the store permits no range across several targets */
     size_t run;     /* the first of the adjacent targets that are being read */
     enum kube_loaded loaded;

@@ -303,9 +303,10 @@ void feed_read_page(struct kube_feed *f)
     bool has_run = f->run < f->n_targets; /* a feed without targets still needs a revision */
     struct kvs_view first = has_run ? f->targets[f->run].prefix : f->prefix;
     struct kvs_view last = has_run ? f->targets[feed_run_end(f) - 1].prefix : f->prefix;
+    int64_t n_keys = kube_page_size_ask(&f->page_size, feed_page_keys(f), loop_now_ms(f->loop));
     struct kvs_range_req req = {.key =
                                     f->from.len == 0 ? first : view_make(f->from.data, f->from.len),
-                                .limit = feed_page_keys(f),
+                                .limit = n_keys,
                                 .revision = f->revision,
                                 .serializable = f->revision != 0 && !f->is_store_behind};
     BUF(end);
@@ -460,6 +461,7 @@ static void feed_page(struct kube_store_message *m)
     int err = f->list_error != 0 ? f->list_error : f->page_status;
     bool is_long = false; /* the late targets take more than a page */
     bool more = false;
+    bool was_too_large;
 
     kvs_assert(f->page_under_way && (f->state == FEED_LISTING || f->state == FEED_CLOSED));
     if (resp != NULL && !kube_store_can_open(f->store, m, resp->kvs, resp->n_kvs)) {
@@ -467,6 +469,7 @@ static void feed_page(struct kube_store_message *m)
     }
     f->page_under_way = false;
     f->page_resp = NULL;
+    was_too_large = kube_page_size_retries(&f->page_size, err, loop_now_ms(f->loop));
     if (f->state == FEED_LISTING && err == 0) {
         f->revision = f->revision == 0 ? resp->header.revision : f->revision;
         is_long = feed_reads_late(f) && resp->more;
@@ -482,6 +485,10 @@ static void feed_page(struct kube_store_message *m)
         if (is_long && f->page_under_way && f->loaded == KUBE_LOADED_NOTHING) {
             feed_listed_early(f);
         }
+    } else if (was_too_large) {
+        log_warn(f->log, "cannot list the store in time; asking for fewer objects at once",
+                 LOG_I64("objects", f->page_size.most));
+        feed_read_page(f);
     } else if (err == KVS_E_FUTURE_REV && !f->is_store_behind) {
         f->is_store_behind = true;
         feed_read_page(f);

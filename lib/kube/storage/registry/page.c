@@ -251,6 +251,8 @@ static int page_ask(struct kube_page *p)
     if (kube_filter_is_everything(p->filter) && p->limit > 0 && p->limit < CHUNK_KEYS) {
         req.limit = (int64_t)p->limit;
     }
+    req.limit =
+        kube_page_size_ask(&p->size, p->probing ? 1 : req.limit, clock_ms(p->registry->clock));
     err = kube_store_range(p->registry->store, &req, page_cb, p);
     p->registry->n_paging += err == 0;
     return err;
@@ -289,7 +291,10 @@ static void page_deliver(struct kube_store_message *m)
     }
     r->n_paging--;
     p->resp = NULL;
-    if (p->status == 0) {
+    if (kube_page_size_retries(&p->size, p->status, clock_ms(r->clock))) {
+        p->status = 0;
+        more = true;
+    } else if (p->status == 0) {
         p->status = p->dropped ? KVS_E_CANCELED : page_take_chunk(p, resp, &more);
     }
     kvs_resp_free(resp);

@@ -12,6 +12,7 @@
 #define KUBE_PAGE_H
 
 #include "kube/storage/registry/filter.h"
+#include "kube/storage/registry/page_size.h"
 #include "kube/storage/registry/registry.h"
 #include "kube/storage/registry/scan.h"
 #include "kube/object/rest/list.h"
@@ -43,6 +44,7 @@ struct kube_page {
     struct kube_store_message message;
     const struct kvs_range_resp *resp;
     bool probing;
+    struct kube_page_size size;
     size_t capacity;
     struct kvs_view prefix; /* of the resource's keys */
     struct buf from;        /* next key to read */
