@@ -90,6 +90,11 @@ const struct stream_peer *rpc_call_peer(const struct rpc_call *c)
     return c->conn->kind == CONN_FRONT ? &c->conn->front->peer : stream_peer(c->conn->stream);
 }
 
+unsigned rpc_call_conn_calls(const struct rpc_call *c)
+{
+    return c->conn == NULL ? 0 : c->conn->n_calls;
+}
+
 unsigned rpc_call_listener_tag(const struct rpc_call *c)
 {
     return c->tag;

@@ -22,7 +22,7 @@ static const struct flag ignored[] = {
     {NULL, "lease-reuse-duration-seconds", FLAG_NO_EFFECT, NULL, "",
      "the server chooses when events share a lease"},
     {NULL, "storage-initialization-timeout", FLAG_NO_EFFECT, NULL, "",
-     "the server listens once its caches are loaded"},
+     "requests wait for the caches that they need"},
     {NULL, "livez-grace-period", FLAG_NO_EFFECT, NULL, "0s",
      "the server listens once it has started"},
     {NULL, "kubelet-timeout", FLAG_NO_EFFECT, NULL, "", "not configurable"},

@@ -133,6 +133,30 @@ def case_loading_can_be_stopped(server):
         equal(server.process.wait(), 0)
 
 
+def case_loading_ends_a_request_at_its_timeout(server):
+    with large_cluster(server.binary) as (server, relay, _, _):
+        start_slowly(server, relay)
+        equal(server.call("POST", f"{CONFIGMAPS}?timeout=100ms", {"metadata": {"name": "late"}})[0], 429)
+        relay.hold(b"")
+        equal(server.call("GET", f"{CONFIGMAPS}/late")[0], 404)
+
+
+def asked_for_fewer(relay):
+    """The limit of a range is its field 3: 250 takes two bytes, and a quarter of it one."""
+    return any(SECOND_PAGE in frame and b"\x18\x3f" in frame for _, frame in relay.held)
+
+
+def case_loading_asks_for_less_when_a_page_is_late(server):
+    """On a slow link, the same page would be late every time."""
+    with large_cluster(server.binary) as (server, relay, _, _):
+        start_slowly(server, relay)
+        relay.sent.clear()
+        server.until(lambda: asked_for_fewer(relay), "a smaller page")
+        relay.hold(b"")
+        equal(len(server.must("GET", CONFIGMAPS)["items"]), 260)
+        assert not any(FIRST_PAGE + b"\x12" in payload for _, payload in relay.sent), "it began again"
+
+
 def lose_the_watch(server, relay):
     relay.hold(WATCH)
     relay.cuts_at.append(b"cut-here")
@@ -197,6 +221,30 @@ def case_loading_holds_few_requests(server):
         renew(server, "meanwhile")
         relay.hold(b"")
         equal(sorted(finish()[0] for finish in begun), [200] * 32 + [429])
+
+
+def case_loading_holds_more_requests_of_nodes(server):
+    """32 for each node, beside the 200 of all clients. Refused watches would be repeated every second."""
+    own_pods = f"{PODS}?fieldSelector=spec.nodeName%3Dn&resourceVersion=0"
+    with large_cluster(server.binary) as (server, relay, _, kvctl), contextlib.ExitStack() as stack:
+        for name in "n2", "n3":
+            server.create("/api/v1/nodes", {"metadata": {"name": name}})
+        connections = [stack.enter_context(contextlib.closing(server.connect(identity)))
+                       for identity in ["system:node:n"] * 3 * 32 + ["admin"] * 200]
+        for connection in connections:
+            connection.request("GET", "/version")
+            connection.getresponse().read()
+        lose_the_watch(server, relay)
+        compact(server, relay, kvctl, SECOND_PAGE)
+        renew(server, "before")
+        for connection in connections:
+            connection.request("GET", own_pods)
+        renew(server, "meanwhile")
+        for identity in "system:node:n", "admin":
+            equal(server.call("GET", own_pods, identity=identity)[0], 429)
+        relay.hold(b"")
+        for response in (connection.getresponse() for connection in connections):
+            equal((response.status, len(json.load(response).get("items", []))), (200, 1))
 
 
 def lose_the_key_of(server, resource, path, body):

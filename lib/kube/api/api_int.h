@@ -37,10 +37,12 @@ struct api_limit {
 };
 
 /* api_loading.h */
+enum api_hold { API_HOLD_PLAIN, API_HOLD_BODY, API_HOLD_OF_NODE, API_HOLDS };
+
 struct api_loading {
-    struct list held; /* struct api_wait.node */
-    size_t n_held;
-    size_t n_bodies; /* of those calls */
+    struct list held;     /* struct api_wait.node */
+    struct list of_nodes; /* the same for API_HOLD_OF_NODE */
+    size_t n_held[API_HOLDS];
     struct kube_loading_wait more;
     struct loop_timer timer;
     void (*go)(struct api_call *c);
@@ -185,6 +187,7 @@ struct api_call {
     const struct kube_printer *printer; /* of tables; NULL: not yet */
     struct api_fresh definitions;       /* may have one for the path */
     struct api_wait wait;
+    enum api_hold hold; /* while it waits for the caches */
     struct api_plugin_state plugins;
     void (*go_on)(struct api_call *c); /* after a wait; NULL: it cannot wait now */
     void *go_on_ctx;                   /* its own */

@@ -31,17 +31,17 @@ struct api_turn {
 
 /* --- clients ---------------------------------------------------------------------------------- */
 
-static uint64_t client_id(const struct api_call *c)
+static uint64_t client_id(const struct kube_api *api, struct kvs_view user)
 {
-    uint64_t seed = c->api->shares->seed;
+    uint64_t seed = api->shares->seed;
     struct kvs_view namespace;
     struct kvs_view name;
 
-    if (kube_user_service_account(c->user.name, &namespace, &name) &&
+    if (kube_user_service_account(user, &namespace, &name) &&
         !view_equal_str(namespace, "kube-system")) {
         return checksum64(namespace.data, namespace.len, seed + 1);
     }
-    return checksum64(c->user.name.data, c->user.name.len, seed);
+    return checksum64(user.data, user.len, seed);
 }
 
 static bool call_is_exempt(const struct api_call *c)
@@ -100,7 +100,7 @@ bool shares_have_company(const struct api_shares *all, uint64_t id, uint64_t now
 
 bool api_share_charge(struct api_call *c)
 {
-    uint64_t id = client_id(c);
+    uint64_t id = client_id(c->api, c->user.name);
 
     c->client = id;
     c->is_exempt = call_is_exempt(c);
@@ -117,6 +117,12 @@ bool api_share_charge(struct api_call *c)
         return false;
     }
     return !call_is_banned(c);
+}
+
+bool api_share_charge_certificate(struct api_call *c, const char *user)
+{
+    return rpc_call_set_client(c->call, client_id(c->api, view_str(user)), false) == 0 &&
+           !rpc_call_is_over_budget(c->call);
 }
 
 /* --- turns ------------------------------------------------------------------------------------ */

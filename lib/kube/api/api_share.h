@@ -29,6 +29,10 @@ void api_shares_free(struct api_shares *s); /* NULL is allowed */
  * and the call is complete. */
 bool api_share_charge(struct api_call *c);
 
+/* Charges a call that has to wait before its authentication to the user that its verified
+ * certificate names. False if that user holds too much memory, or if none is left. */
+bool api_share_charge_certificate(struct api_call *c, const char *user);
+
 /* Runs `go` when it is the call's turn, possibly before returning; or completes the call with
  * 429. */
 void api_share_enter(struct api_call *c, void (*go)(struct api_call *c));
