@@ -197,7 +197,8 @@ bool rpc_call_is_canceled(const struct rpc_call *c);
 void rpc_call_on_cancel(struct rpc_call *c, void (*on_cancel)(struct rpc_call *c));
 
 /* For answers that take long to make: runs `fn` once, in a later turn of the loop, for the next
- * piece of some hundred microseconds. Each turn runs one piece, and connections take turns, so
+ * piece of some hundred microseconds. A turn runs at most one piece of a connection, and that of
+ * only one connection unless other work has made the turn long. Connections take turns, so
  * that nobody's long or many answers hold up the others. If the client goes meanwhile, `fn` of a
  * call that has not begun to answer runs soon (rpc_call_is_canceled), for it to complete the call;
  * that of a stream does not run: on_closed tells. Asking again before it ran only changes `fn`. */

@@ -81,6 +81,8 @@ struct rpc_server {
     struct list working;        /* conns whose calls have a piece of work to do */
     struct list abandoned;      /* calls with a piece of work that nobody waits for */
     struct loop_task turn;      /* runs the next piece */
+    uint64_t n_turns;           /* how often it has run */
+    uint64_t left_ns;           /* when it last left pieces waiting; 0: it left none */
     struct list json_waiting;   /* calls for JSON clients beyond json_calls_max */
     struct loop_task json_next; /* lets them in */
     unsigned n_json;            /* those that are let in */
@@ -161,6 +163,7 @@ struct rpc_conn {
     unsigned n_calls;
     struct list working; /* in server->working, if `turns` has any */
     struct list turns;   /* calls with a piece of work to do */
+    uint64_t last_turn;  /* server->n_turns at its last piece */
     size_t out_bytes;    /* queued in calls */
 
     struct rpc_account *account; /* of its last named call; NULL: it is being closed */

@@ -6,9 +6,14 @@
  *                     call       call       call
  *                     call                  call
  *
+ * When other work makes the turns long, more connections get a piece in each. Otherwise thousands
+ * of clients that connect at once would start only one watch or list for each batch of handshakes.
+ *
  * Calls that their client has given up wait for nobody: all that is left to do is to free them. */
 #include "base/assert.h"
 #include "rpc/rpc_call_int.h"
+
+enum { MORE_PART = 4, MORE_NS_MAX = 10 * 1000 * 1000 };
 
 static void turn_run_abandoned(struct rpc_server *s)
 {
@@ -30,11 +35,10 @@ static void turn_run_next(struct rpc_server *s)
     struct rpc_conn *conn;
     struct rpc_call *c;
 
-    if (node == NULL) {
-        return;
-    }
+    kvs_assert(node != NULL);
     conn = list_entry(node, struct rpc_conn, working);
     c = list_entry(list_pop_front(&conn->turns), struct rpc_call, turn);
+    conn->last_turn = s->n_turns;
     if (!list_empty(&conn->turns)) {
         list_push_back(&s->working, &conn->working);
     }
@@ -46,13 +50,37 @@ static void turn_run_next(struct rpc_server *s)
     }
 }
 
+static bool turn_has_next(const struct rpc_server *s)
+{
+    return !list_empty(&s->working) &&
+           list_entry(s->working.next, struct rpc_conn, working)->last_turn != s->n_turns;
+}
+
+/* Further pieces may take a quarter of the time for which they have waited. */
+static void turn_run_pieces(struct rpc_server *s)
+{
+    const struct clock *clock = loop_clock(s->loop);
+    uint64_t begun_ns = clock_ns(clock);
+    uint64_t more_ns = s->left_ns == 0 ? 0 : (begun_ns - s->left_ns) / MORE_PART;
+    uint64_t until_ns = begun_ns + (more_ns < MORE_NS_MAX ? more_ns : MORE_NS_MAX);
+    uint64_t now_ns = begun_ns;
+
+    s->n_turns++;
+    for (bool is_first = true; turn_has_next(s) && (is_first || now_ns < until_ns);
+         is_first = false) {
+        turn_run_next(s);
+        now_ns = clock_ns(clock);
+    }
+    s->left_ns = list_empty(&s->working) ? 0 : now_ns;
+}
+
 void server_run_turn(struct loop_task *t)
 {
     struct rpc_server *s = container_of(t, struct rpc_server, turn);
 
     s->n_streams++; /* the last call may let the server go: not before this is done */
     turn_run_abandoned(s);
-    turn_run_next(s);
+    turn_run_pieces(s);
     s->n_streams--;
     server_free_if_unused(s);
 }

@@ -1,5 +1,7 @@
-/* Long answers in pieces: one piece a turn of the loop, connections in turn, and none for who has
- * gone. Counted in turns and pieces, never in time. */
+/* Long answers in pieces: one piece of a connection in a turn of the loop, connections in turn, and
+ * none for who has gone. Counted in turns and pieces, never in time. */
+#include <time.h>
+
 #include "rpc_fixture.h"
 #include "test_base.h"
 
@@ -13,6 +15,7 @@ struct work {
 
 static struct fixture fx;
 static unsigned n_pieces;
+static unsigned n_long_pieces;
 static unsigned n_canceled;
 static unsigned n_closed;
 static bool begins; /* answers are streams from the start */
@@ -35,6 +38,7 @@ static void work_piece(struct rpc_call *c)
         return;
     }
     n_pieces++;
+    n_long_pieces += view_equal_str(rpc_call_path(c), "/long");
     if (--w->left > 0) {
         rpc_call_in_turn(c, work_piece);
     } else if (begins) {
@@ -105,15 +109,38 @@ TEST_WITH(one_piece_a_turn_and_connections_in_turn, setup, teardown)
     raw_say(&modest, "GET /short HTTP/1.1\r\nHost: h\r\n\r\n");
     before = n_pieces;
     while (!raw_has(&modest, "200")) {
-        unsigned pieces = n_pieces;
+        unsigned pieces = n_long_pieces;
 
         assert_true(loop_turn(fx.loop, true));
-        assert_true(n_pieces <= pieces + 1);
+        assert_true(n_long_pieces <= pieces + 1);
     }
     assert_true(n_pieces - before < CALLS); /* not after all that was there before */
     fixture_wait(&fx, n_pieces == CALLS * PIECES + 1);
     raw_close(&fx, &modest);
     raw_close(&fx, &greedy);
+}
+
+TEST_WITH(long_turns_serve_more_connections, setup, teardown)
+{
+    const struct timespec other_work = {.tv_nsec = 20 * 1000 * 1000};
+    struct raw clients[4];
+    unsigned most = 0;
+
+    for (size_t i = 0; i < ARRAY_LEN(clients); i++) {
+        ask_for_much(&clients[i]);
+    }
+    while (most < ARRAY_LEN(clients) && n_pieces < CALLS * PIECES) {
+        unsigned pieces = n_pieces;
+
+        (void)nanosleep(&other_work, NULL);
+        assert_true(loop_turn(fx.loop, true));
+        most = n_pieces - pieces > most ? n_pieces - pieces : most;
+    }
+    assert_int_equal(most, ARRAY_LEN(clients));
+    fixture_wait(&fx, n_pieces == ARRAY_LEN(clients) * CALLS * PIECES);
+    for (size_t i = 0; i < ARRAY_LEN(clients); i++) {
+        raw_close(&fx, &clients[i]);
+    }
 }
 
 TEST_WITH(nothing_is_done_for_who_has_gone, setup, teardown)
