@@ -60,14 +60,23 @@ static int tear_down(void **state)
     return 0;
 }
 
+static void put_map(const char *name)
+{
+    char text[100];
+
+    (void)snprintf(
+        text, sizeof text,
+        "{'apiVersion':'v1','kind':'ConfigMap','metadata':{'name':'%s','namespace':'a'}}", name);
+    world_put(world, text);
+}
+
 static void start_slow_controllers(void (*at_turn_end)(struct loop_hook *h))
 {
     static const struct control_watch watches[] = {{"configmaps", slow_map}, {NULL, NULL}};
     static const struct controller slow = {.name = "slow", .watches = watches, .sync = slow_sync};
     static const struct controller *const controllers[N_SLOW + 1] = {&slow, &slow, &slow, NULL};
 
-    world_put(world,
-              "{'apiVersion':'v1','kind':'ConfigMap','metadata':{'name':'c','namespace':'a'}}");
+    put_map("c");
     loop_hook_init(world->loop, &turn_end, LOOP_PHASE_FLUSH, at_turn_end);
     world_control(world, controllers);
 }
@@ -84,7 +93,7 @@ TEST_WITH(slow_controllers_list_and_sync_in_separate_turns, set_up, tear_down)
     world_settle(world);
     assert_int_equal(n_mapped_at_first_sync, N_SLOW);
     assert_int_equal(n_synced, N_SLOW);
-    assert_int_equal(n_turns, 2 * N_SLOW - 1); /* the last list and the first sync share one */
+    assert_int_equal(n_turns, 2 * N_SLOW);
 }
 
 static void make_one_gap(struct loop_hook *h)
@@ -103,7 +112,44 @@ TEST_WITH(a_gap_amid_the_lists_makes_all_list_again, set_up, tear_down)
 {
     start_slow_controllers(make_one_gap);
     world_settle(world);
-    assert_int_equal(n_mapped_at_first_sync, 1 + N_SLOW);
+    assert_int_equal(n_mapped_at_first_sync, 2 * N_SLOW);
+}
+
+static char seen[16];
+
+static void
+noting_map(struct control_map *m, const struct kube_item *old, const struct kube_item *now)
+{
+    char *end = seen + strlen(seen);
+
+    (void)m;
+    take_a_second();
+    end[0] = now == NULL ? '-' : '+';
+    end[1] = *(const char *)(now == NULL ? old : now)->name.data;
+}
+
+static void change_once(struct loop_hook *h)
+{
+    h->fn = count_turn;
+    assert_string_equal(seen, "+a");
+    world_remove(world, "configmaps", "a/c");
+    put_map("d");
+}
+
+/* The garbage collector counts dependents, and would miss some in any other order. */
+TEST_WITH(changes_amid_a_list_come_after_it, set_up, tear_down)
+{
+    static const struct control_watch watches[] = {{"configmaps", noting_map}, {NULL, NULL}};
+    static const struct controller noting = {.name = "n", .watches = watches, .sync = slow_sync};
+    static const struct controller *const controllers[] = {&noting, NULL};
+
+    put_map("a");
+    put_map("b");
+    put_map("c");
+    loop_hook_init(world->loop, &turn_end, LOOP_PHASE_FLUSH, change_once);
+    world_control(world, controllers);
+    world_settle(world);
+    assert_string_equal(seen, "+a+b+c-c+d");
 }
 
 static void set_flag(void *ctx)

@@ -14,121 +14,14 @@ enum {
     SYNCS_MAX = 64,
     CALLS_MAX = 256,
     SYNCS_PER_TURN = 32, /* answers and watches come first */
-    TURN_MS = 50,        /* no further list or sync begins in a turn after this time */
+    TURN_MS = 50,        /* no further object is listed or synced in a turn after this time */
     RESTING_MAX = 4096,
     SLOW_RUNS_MAX = 1024, /* of one controller */
     NS_PER_MS = 1000000,
     SLEEP_MAX_MS = 3600000,
     STALE_RETRY_MS = 1000,
     LOADING_RETRY_MS = 50,
-    RECENT_MAX = 256,
 };
-
-/* --- watches ---------------------------------------------------------------------------------- */
-
-static void follow_event(struct control_follow *f, const struct kube_event *e)
-{
-    struct control_map m = {.follow = f, .revision = e->revision};
-
-    f->map(&m, e->prev, e->type == KUBE_EVENT_DELETED ? NULL : e->item);
-    if (e->type == KUBE_EVENT_DELETED) {
-        control_events_forget(f->worker->events, e->item->uid);
-    }
-}
-
-static void worker_list(struct control_worker *w);
-
-static void follow_readable(struct kube_cache_watch *watch)
-{
-    struct control_follow *f = container_of(watch, struct control_follow, watch);
-    const struct kube_event *e;
-
-    while ((e = kube_cache_watch_next(f->cache, watch)) != NULL) {
-        follow_event(f, e);
-    }
-    if (kube_cache_watch_expired(f->cache, watch)) {
-        f->worker->stale = true;
-        f->worker->control->n_listed = 0;
-    }
-    if (f->worker->stale || f->cache->resource->id == KUBE_RES_CUSTOM_RESOURCE_DEFINITION) {
-        loop_hook_mark(&f->worker->control->hook);
-    }
-}
-
-/* The cache's revision can be far ahead of this, because other resources advance it too. */
-static uint64_t newest_revision(const struct kube_cache *cache)
-{
-    struct kube_keymap_at at = {0, 0};
-    const struct kube_item *item;
-    uint64_t newest = 0;
-
-    while ((item = kube_keymap_next(&cache->objects, &at, NULL)) != NULL) {
-        newest = item->revision > newest ? item->revision : newest;
-    }
-    return newest;
-}
-
-/* What was under way when the last leader ended is among the newest objects. Returns a revision
- * above which there are at most RECENT_MAX of them. */
-static uint64_t recent_after(const struct kube_cache *cache)
-{
-    enum { BITS = 63 };
-    size_t by_bits[BITS + 1] = {0};
-    uint64_t newest = newest_revision(cache);
-    struct kube_keymap_at at = {0, 0};
-    const struct kube_item *item;
-    size_t n = 0;
-
-    while ((item = kube_keymap_next(&cache->objects, &at, NULL)) != NULL) {
-        by_bits[BITS - __builtin_clzll((newest - item->revision) | 1)]++;
-    }
-    for (unsigned bits = 0; bits < BITS; bits++) {
-        n += by_bits[bits];
-        if (n > RECENT_MAX) {
-            return newest - (UINT64_C(1) << bits);
-        }
-    }
-    return 0;
-}
-
-bool control_follow_list(struct control_follow *f)
-{
-    uint64_t recent = recent_after(f->cache);
-    struct control_map m = {.follow = f, .is_listing = true};
-    struct kube_keymap_at at = {0, 0};
-    struct kube_item *item;
-
-    if (f->watch.readable != NULL) {
-        kube_cache_watch_close(&f->watch);
-        f->watch.readable = NULL;
-    }
-    if (kube_cache_watch_open(f->cache, &f->watch, f->cache->revision, follow_readable) != 0) {
-        f->watch.readable = NULL;
-        return false;
-    }
-    while ((item = kube_keymap_next(&f->cache->objects, &at, NULL)) != NULL) {
-        m.n_ahead = item->revision > recent ? RECENT_MAX : 0;
-        f->map(&m, NULL, item);
-    }
-    return true;
-}
-
-/* After a gap nobody knows what has changed, so everything that the controller watches is looked
- * at.
- */
-static void worker_list(struct control_worker *w)
-{
-    w->stale = false;
-    for (size_t i = 0; i < w->n_follows; i++) {
-        if (!control_follow_list(&w->follows[i])) {
-            w->stale = true;
-        }
-    }
-    control_list_customs(w);
-    if (w->controller->period_ms > 0 && control_queue_add(w, view_make("", 0)) != 0) {
-        w->stale = true;
-    }
-}
 
 /* --- turns ------------------------------------------------------------------------------------ */
 
@@ -213,29 +106,6 @@ static bool worker_can_run(const struct control_worker *w)
     return w->n_slow_runs < SLOW_RUNS_MAX;
 }
 
-/* False if some controllers are left for the next turn. If all listed a large cluster in one, a
- * slow machine would miss the renewal of the leader's lease, and start again for ever. */
-static bool control_list_stale(struct control *c, uint64_t until_ns)
-{
-    bool has_listed = false;
-
-    for (; c->n_listed < c->n_workers; c->n_listed++) {
-        struct control_worker *w = &c->workers[c->n_listed];
-
-        if (!w->stale) {
-            continue;
-        }
-        if (has_listed && clock_ns(c->options.clock) >= until_ns) {
-            return false;
-        }
-        control_map_vanished(c);
-        worker_list(w);
-        has_listed = true;
-    }
-    c->n_listed = 0;
-    return true;
-}
-
 static void control_turn(struct loop_hook *h)
 {
     struct control *c = container_of(h, struct control, hook);
@@ -299,8 +169,8 @@ bool control_is_idle(const struct control *c)
     for (size_t i = 0; i < c->n_workers; i++) {
         events += control_events_pending(c->workers[i].events);
     }
-    return c->started && c->n_listed == 0 && c->n_ready == 0 && c->n_busy == 0 &&
-           c->n_behind == 0 && events == 0;
+    return c->started && !c->is_listing && c->n_ready == 0 && c->n_busy == 0 && c->n_behind == 0 &&
+           events == 0;
 }
 
 /* --- life ------------------------------------------------------------------------------------- */
@@ -310,6 +180,7 @@ static void control_free(struct control *c)
     for (size_t i = 0; i < c->n_workers; i++) {
         struct control_worker *w = &c->workers[i];
 
+        control_list_free(w);
         control_queue_free(w);
         if (w->state != NULL && w->controller->state_fini != NULL) {
             w->controller->state_fini(w->state);
@@ -408,6 +279,7 @@ int control_worker_init(struct control_worker *w,
     list_init(&w->ready);
     list_init(&w->backlog);
     list_init(&w->customs);
+    buf_init(&w->deferred);
     if (controller->state_size > 0) {
         w->state = kvs_calloc(1, controller->state_size);
         if (w->state == NULL) {

@@ -59,6 +59,10 @@ struct control_follow {
     control_map_fn *map;
     bool is_needed; /* the controller names it; it does not run while the resource is not served */
     struct kube_cache_watch watch;
+    struct kube_snapshot *unlisted; /* the objects from before the watch, until all are mapped */
+    struct kube_keymap_at at;
+    uint64_t recent; /* those with a later revision do not go to the backlog */
+    bool has_recent;
 };
 
 enum { CONTROL_WRITTEN = 256, CONTROL_WAIT_BOUNDS = 10 };
@@ -88,6 +92,8 @@ struct control_worker {
     size_t n_follows;
     struct list customs; /* struct control_custom.node */
     bool stale;          /* events were missed: everything has to be looked at */
+    bool is_listing;
+    struct buf deferred; /* follow.c: the events that have come while it is listing */
     struct control_events *events;
     uint64_t written[CONTROL_WRITTEN]; /* revisions of its last writes, by their last bits */
 };
@@ -112,7 +118,7 @@ struct control {
     struct list starved; /* runs that wait for a call to end */
     struct list hurries; /* hurry.c */
     size_t next;         /* worker whose turn it is */
-    size_t n_listed;     /* workers that an unfinished round of listing has passed */
+    bool is_listing;     /* some worker is */
     uint64_t catalog;    /* generation of the custom resources that are followed */
     bool has_deleted;    /* among those */
     bool started;
@@ -159,8 +165,17 @@ bool control_follow_customs(struct control *c);
 /* All objects are looked at again. */
 void control_list_customs(struct control_worker *w);
 void control_close_customs(struct control_worker *w);
-/* False if the cache is being loaded (control.c). */
+
+/* --- follow.c --------------------------------------------------------------------------------- */
+
+/* Maps all objects at once, and follows their changes. False if the cache is being loaded, or there
+ * is no memory. */
 bool control_follow_list(struct control_follow *f);
+/* The same for all workers that are stale, until a time of the monotonic clock. False: it has to be
+ * called again before anything is synced. All caches must be loaded. */
+bool control_list_stale(struct control *c, uint64_t until_ns);
+/* Drops what the worker has not seen yet. */
+void control_list_free(struct control_worker *w);
 
 /* --- hurry.c ---------------------------------------------------------------------------------- */
 
