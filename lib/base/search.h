@@ -11,6 +11,8 @@ static inline const char *view_search(struct kvs_view text, struct kvs_view word
     typedef uint8_t block __attribute__((vector_size(BLOCK)));
     const char *from = text.data;
     const uint8_t *letters = word.data;
+    /* JSON is full of quotes, so a quoted word is recognized by the letters inside. */
+    size_t inset = word.len > 3 && letters[0] == '"';
     size_t at = 0;
 
     for (; word.len > 1 && word.len <= WORD_MAX && at + word.len - 1 + BLOCK <= text.len;
@@ -19,9 +21,9 @@ static inline const char *view_search(struct kvs_view text, struct kvs_view word
         block first;
         block last;
 
-        memcpy(&first, from + at, BLOCK);
-        memcpy(&last, from + at + word.len - 1, BLOCK);
-        first = (block)((first == letters[0]) & (last == letters[word.len - 1]));
+        memcpy(&first, from + at + inset, BLOCK);
+        memcpy(&last, from + at + word.len - 1 - inset, BLOCK);
+        first = (block)((first == letters[inset]) & (last == letters[word.len - 1 - inset]));
         memcpy(any, &first, BLOCK);
         for (size_t i = 0; (any[0] | any[1]) != 0 && i < BLOCK; i++) {
             if (first[i] != 0 && memcmp(from + at + i, letters, word.len) == 0) {

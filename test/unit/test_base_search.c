@@ -20,7 +20,7 @@ TEST(test_the_first_match_is_found)
 
         assert_non_null(text);
         for (size_t i = 0; i < text_len + word_len; i++) {
-            text[i] = rng_next(&rng) % 8 == 0 ? '\xff' : 'a';
+            text[i] = rng_next(&rng) % 8 != 0 ? 'a' : round % 2 == 0 ? '"' : '\xff';
         }
         text += word_len;
         expected = memmem(text, text_len, word, word_len);

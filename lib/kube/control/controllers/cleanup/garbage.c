@@ -12,6 +12,7 @@
  *
  * Keys are "pods/default/web-1", or "~UID/default" for an object that has gone. */
 #include "base/rcbuf.h"
+#include "base/search.h"
 #include "base/view.h"
 #include "kube/control/controllers/controllers.h"
 #include "kube/control/controllers/cleanup/dependents.h"
@@ -33,9 +34,7 @@ enum owner_state {
 
 static bool item_says(const struct kube_item *item, const char *text)
 {
-    struct kvs_view json = kube_item_json(item);
-
-    return memmem(json.data, json.len, text, strlen(text)) != NULL;
+    return view_contains(kube_item_json(item), text);
 }
 
 static bool item_waits_for_dependents(const struct kube_item *item)

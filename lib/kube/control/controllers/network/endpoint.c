@@ -2,6 +2,7 @@
 
 #include "base/alloc.h"
 #include "base/rcbuf.h"
+#include "base/search.h"
 #include "base/view.h"
 #include "kube/control/controllers/sync.h"
 #include "kube/control/controllers/pods.h"
@@ -347,16 +348,16 @@ static struct endpoint_pod pod_look(const struct kube_item *pod)
     struct kvs_view node = pod_field(pod, VIEW_LITERAL("spec.nodeName"));
     struct kvs_view json = kube_item_json(pod);
 
-    return (struct endpoint_pod){
-        .item = pod,
-        .revision = pod->revision,
-        .ip = ip,
-        .node = node,
-        .id = slice_endpoint_id(ip, pod->uid),
-        .node_id = text_id(node),
-        .sum = text_id_add(text_id(node), pod->name),
-        .is_finished = view_equal_str(phase, "Succeeded") || view_equal_str(phase, "Failed"),
-        .has_subdomain = memmem(json.data, json.len, "\"subdomain\":", 12) != NULL};
+    return (struct endpoint_pod){.item = pod,
+                                 .revision = pod->revision,
+                                 .ip = ip,
+                                 .node = node,
+                                 .id = slice_endpoint_id(ip, pod->uid),
+                                 .node_id = text_id(node),
+                                 .sum = text_id_add(text_id(node), pod->name),
+                                 .is_finished = view_equal_str(phase, "Succeeded") ||
+                                                view_equal_str(phase, "Failed"),
+                                 .has_subdomain = view_contains(json, "\"subdomain\":")};
 }
 
 /* The same from memory, if it has been looked at: in one of WAYS neighbours. */

@@ -2,6 +2,7 @@
 #ifndef KUBE_CONTROLLERS_RESOURCE_CLAIM_H
 #define KUBE_CONTROLLERS_RESOURCE_CLAIM_H
 
+#include "base/search.h"
 #include "base/view.h"
 #include "kube/control/runner/control.h"
 
@@ -13,8 +14,7 @@ extern const struct controller controller_device_eviction;
 /* Saves parsing objects that cannot matter. `item` may be NULL. */
 static inline bool item_mentions(const struct kube_item *item, struct kvs_view text)
 {
-    return item != NULL && text.len > 0 &&
-           memmem(kube_item_json(item).data, item->json.len, text.data, text.len) != NULL;
+    return item != NULL && text.len > 0 && view_search(kube_item_json(item), text) != NULL;
 }
 
 #endif

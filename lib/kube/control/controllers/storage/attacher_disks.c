@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "base/must.h"
 #include "base/rcbuf.h"
+#include "base/search.h"
 #include "base/view.h"
 #include "kube/control/controllers/storage/attacher_int.h"
 #include "kube/control/controllers/sync.h"
@@ -28,9 +29,7 @@ struct hold {
 
 static bool mentions(const struct kube_item *item, const char *text)
 {
-    struct kvs_view json = kube_item_json(item);
-
-    return memmem(json.data, json.len, text, strlen(text)) != NULL;
+    return view_contains(kube_item_json(item), text);
 }
 
 bool attacher_pod_may_have_disks(const struct kube_item *pod)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/rcbuf.h"
+#include "base/search.h"
 #include "base/view.h"
 #include "kube/object/meta/object_meta.h"
 
@@ -11,8 +12,7 @@ bool pod_may_have_claims(const struct kube_item *pod)
 {
     struct kvs_view json = kube_item_json(pod);
 
-    return memmem(json.data, json.len, "\"persistentVolumeClaim\"", 23) != NULL ||
-           memmem(json.data, json.len, "\"ephemeral\"", 11) != NULL;
+    return view_contains(json, "\"persistentVolumeClaim\"") || view_contains(json, "\"ephemeral\"");
 }
 
 bool pod_has_ended(const struct kube_item *pod)

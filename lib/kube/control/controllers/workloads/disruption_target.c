@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/rcbuf.h"
+#include "base/search.h"
 #include "kube/control/controllers/condition.h"
 #include "kube/control/controllers/sync.h"
 #include "kube/object/meta/object_meta.h"
@@ -20,7 +21,7 @@ void disruption_target_map(struct control_map *m, const struct kube_item *pod)
     char key[KEY_MAX];
     int len;
 
-    if (pod->is_deleting || memmem(json.data, json.len, CONDITION, strlen(CONDITION)) == NULL) {
+    if (pod->is_deleting || !view_contains(json, CONDITION)) {
         return;
     }
     len = snprintf(key, sizeof key, "~%.*s", PRINT_VIEW(pod->key));

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/saturate.h"
+#include "base/search.h"
 #include "base/view.h"
 #include "kube/control/controllers/claim.h"
 #include "kube/control/controllers/condition.h"
@@ -274,9 +275,7 @@ job_map_job(struct control_map *m, const struct kube_item *old, const struct kub
 
 static bool pod_may_be_tracked(const struct kube_item *pod)
 {
-    struct kvs_view json = kube_item_json(pod);
-
-    return memmem(json.data, json.len, JOB_FINALIZER, strlen(JOB_FINALIZER)) != NULL;
+    return view_contains(kube_item_json(pod), JOB_FINALIZER);
 }
 
 static void
