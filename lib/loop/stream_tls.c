@@ -21,6 +21,7 @@ enum {
     TLS_CIPHER_HIGH = 112 * 1024, /* encrypt ahead of the socket up to here: seven records */
     TLS_HELLO_MAX = 32 * 1024,    /* real ones have about 2 kB */
     TLS_DEBT_MAX_NS = 50 * 1000 * 1000,
+    TLS_SLOW_DEBT_MAX_NS = 800 * 1000 * 1000, /* eight times a turn's handshakes */
     TLS_HANDSHAKE_US = 1000,
     TLS_DECRYPT_US = 4,
     TLS_RECEIVE_US = 4,
@@ -438,9 +439,9 @@ static void tls_charge_handshake(struct loop *l, uint64_t used_ns)
     uint64_t begun_ns = now_ns - used_ns;
     uint64_t from_ns = l->handshakes_until_ns > begun_ns ? l->handshakes_until_ns : begun_ns;
     uint64_t until_ns = from_ns + (l->slows_handshakes ? 8 : 2) * used_ns;
+    uint64_t latest_ns = now_ns + (l->slows_handshakes ? TLS_SLOW_DEBT_MAX_NS : TLS_DEBT_MAX_NS);
 
-    l->handshakes_until_ns =
-        until_ns < now_ns + TLS_DEBT_MAX_NS ? until_ns : now_ns + TLS_DEBT_MAX_NS;
+    l->handshakes_until_ns = until_ns < latest_ns ? until_ns : latest_ns;
 }
 
 /* Like tls_decrypt, this touches only the stream. */
