@@ -149,3 +149,17 @@ def case_store_writers_find_their_kubeconfigs_once_the_server_is_ready(server):
         wait_until(is_ready, STEP_S, "readiness", 0)
         expect(os.path.exists(f"{server.pki}/scheduler.conf"), "ready before the start was complete")
         started.result()
+
+
+def case_orphans_keep_the_data_that_controllers_do_not_cache(server):
+    core = "/api/v1/namespaces/default"
+    owner = server.create(f"{core}/configmaps", {"metadata": {"name": "owner"}})["metadata"]
+    owned = {"name": "owned", "ownerReferences": [{"apiVersion": "v1", "kind": "ConfigMap", "name": "owner", "uid": owner["uid"]}]}
+    for plural in "configmaps", "secrets":
+        server.create(f"{core}/{plural}", {"metadata": owned, "data": {"a": "YQ=="}})
+    with program(server, "kube-controller-manager", f"--kubeconfig={server.pki}/controller-manager.conf"):
+        server.must("DELETE", f"{core}/configmaps/owner?propagationPolicy=Orphan")
+        wait_until(lambda: server.call("GET", f"{core}/configmaps/owner")[0] == 404, STEP_S, "the owner's end")
+    for plural in "configmaps", "secrets":
+        orphan = server.must("GET", f"{core}/{plural}/owned")
+        expect(orphan["data"] == {"a": "YQ=="} and not orphan["metadata"].get("ownerReferences"), orphan)

@@ -433,8 +433,9 @@ static int component_connect(struct component *c)
     return component_open_https(c, o->kubeconfig, true, &c->shared.client);
 }
 
-/* Nothing here reads managedFields, and an API server keeps them in an update that has none. Writes
- * to the store itself start from the cached object. Pods pack better with them. */
+/* Nothing here reads what lean items lack, and an API server keeps the managedFields in an update
+ * that has none. Writes to the store itself start from the cached object. Pods pack better whole.
+ */
 static void component_make_lean(struct component *c)
 {
     bool writes_directly = c->registry != NULL && c->api == NULL;

@@ -149,6 +149,19 @@ struct control_effect *control_create(struct control_sync *s,
     return e;
 }
 
+static bool
+update_erases_data(struct control_sync *s, const struct kube_resource *r, yyjson_mut_val *object)
+{
+    const struct kube_cache *cache;
+
+    if (r == NULL ||
+        !kube_item_lean_lacks_data(r, kube_meta_namespace(object), kube_meta_name(object))) {
+        return false;
+    }
+    cache = kube_client_cache(s->control->options.client, r);
+    return cache != NULL && cache->is_lean;
+}
+
 struct control_effect *control_update(struct control_sync *s,
                                       const char *resource,
                                       const char *sub,
@@ -156,6 +169,7 @@ struct control_effect *control_update(struct control_sync *s,
 {
     const struct kube_resource *r = control_named(s->control, resource);
 
+    kvs_assert(sub != NULL || !update_erases_data(s, r, object));
     return effect_add(s, CONTROL_UPDATE, "PUT", r,
                       control_path(s, r, sub, kube_meta_namespace(object), kube_meta_name(object)),
                       object);

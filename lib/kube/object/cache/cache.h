@@ -71,7 +71,7 @@ struct kube_cache {
     uint64_t since;    /* events after this revision are in the window, if there were any */
     uint64_t revision; /* everything up to here is in */
     uint64_t floor;    /* kube_cache_prepend cannot lower `since` below this */
-    bool is_lean;      /* kube_cache_item leaves out managedFields; the owner's to set, at first */
+    bool is_lean;      /* kube_cache_item makes lean items; the owner's to set, at first */
     bool loaded;
     bool sealed;   /* whoever feeds cannot decrypt an object: it is not loaded until it can */
     bool unserved; /* the API server has the resource turned off: it counts as loaded and empty */

@@ -473,6 +473,39 @@ static int item_make_readable(struct kvs_view text, struct buf *json)
     return err;
 }
 
+bool kube_item_lean_lacks_data(const struct kube_resource *r,
+                               struct kvs_view namespace,
+                               struct kvs_view name)
+{
+    return (r->id == KUBE_RES_CONFIG_MAP || r->id == KUBE_RES_SECRET) &&
+           !view_equal_str(namespace, "kube-system") && !view_equal_str(namespace, "kube-public") &&
+           !view_equal_str(name, "kube-root-ca.crt");
+}
+
+static bool item_has_unread_data(const struct kube_resource *r, yyjson_val *root)
+{
+    yyjson_val *metadata = yyjson_obj_get(root, "metadata");
+
+    return kube_item_lean_lacks_data(r, item_str(yyjson_obj_get(metadata, "namespace")),
+                                     item_str(yyjson_obj_get(metadata, "name"))) &&
+           (yyjson_obj_get(root, "data") != NULL || yyjson_obj_get(root, "binaryData") != NULL);
+}
+
+static int item_write_without_data(yyjson_doc *from, struct buf *json)
+{
+    yyjson_mut_doc *doc = yyjson_doc_mut_copy(from, kube_json_heap());
+    yyjson_mut_val *object = yyjson_mut_doc_get_root(doc);
+    int err = KVS_E_NOMEM;
+
+    if (doc != NULL) {
+        (void)yyjson_mut_obj_remove_key(object, "data");
+        (void)yyjson_mut_obj_remove_key(object, "binaryData");
+        err = kube_json_write(json, object);
+    }
+    yyjson_mut_doc_free(doc);
+    return err;
+}
+
 static int item_from_json(const struct kube_resource *r,
                           struct kvs_view key,
                           struct kvs_view value,
@@ -491,7 +524,13 @@ static int item_from_json(const struct kube_resource *r,
         return error.code == YYJSON_READ_ERROR_MEMORY_ALLOCATION ? KVS_E_NOMEM : KVS_E_MALFORMED;
     }
     is_readable = kube_stored_is_readable(doc);
-    if (is_readable && ((flags & ITEM_NORMAL) != 0 || item_is_normal(yyjson_doc_get_root(doc)))) {
+    if (is_readable && (flags & ITEM_LEAN) != 0 && item_has_unread_data(r, doc->root)) {
+        err = item_write_without_data(doc, &json);
+        if (err == 0) {
+            err = item_from_json(r, key, buf_view(&json), revision, flags, ret_item);
+        }
+    } else if (is_readable &&
+               ((flags & ITEM_NORMAL) != 0 || item_is_normal(yyjson_doc_get_root(doc)))) {
         value = (flags & ITEM_LEAN) != 0 ? kube_lean_text(doc, value, &json) : value;
         err = item_from_doc(r, key, doc, value, revision, ret_item);
     } else {

@@ -62,7 +62,14 @@ KVS_MUST_USE int kube_item_new(const struct kube_resource *r,
                                uint64_t revision,
                                struct kube_item **ret_item);
 
-/* The same for a built-in resource, but usually without its managedFields. */
+/* True for the ConfigMaps and Secrets whose data no controller reads: all but those of kube-system
+ * and kube-public, and kube-root-ca.crt. Any thread. */
+bool kube_item_lean_lacks_data(const struct kube_resource *r,
+                               struct kvs_view namespace,
+                               struct kvs_view name);
+
+/* As kube_item_new for a built-in resource, but usually without its managedFields, and without such
+ * data. */
 KVS_MUST_USE int kube_item_new_lean(const struct kube_resource *r,
                                     struct kvs_view key,
                                     struct kvs_view value,
