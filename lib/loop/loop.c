@@ -303,7 +303,14 @@ void loop_assert_owner(const struct loop *l)
 
 uint64_t loop_now_ms(const struct loop *l)
 {
-    return l->virtual_clock != NULL ? clock_ms(l->virtual_clock) : uv_now(&l->uv);
+    if (l->virtual_clock != NULL) {
+        return clock_ms(l->virtual_clock);
+    }
+    /* Otherwise a timeout that begins after slow work, such as opening a store, is over at once. */
+    if (!l->running) {
+        uv_update_time((uv_loop_t *)(uintptr_t)&l->uv);
+    }
+    return uv_now(&l->uv);
 }
 
 const struct clock *loop_clock(const struct loop *l)

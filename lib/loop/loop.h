@@ -46,7 +46,8 @@ void loop_stop(struct loop *l);
 /* Stops the process if the calling thread is not the owner. */
 void loop_assert_owner(const struct loop *l);
 
-/* Milliseconds of the monotonic clock as of this turn: cheap, does not advance within a turn. */
+/* Milliseconds of the monotonic clock as of this turn: cheap, does not advance within a turn.
+ * Outside of a turn, it is the current time. */
 uint64_t loop_now_ms(const struct loop *l);
 
 /* The machine's clocks. */

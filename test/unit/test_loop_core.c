@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include <cmocka.h>
 
@@ -523,6 +524,18 @@ static void a_heap_in_pieces_is_seldom_looked_at(void **state)
     }
 }
 
+static void time_passes_between_turns(void **state)
+{
+    const struct timespec slow_work = {.tv_nsec = 20 * 1000 * 1000};
+    struct loop *l = fixture_loop();
+    uint64_t before_ms = loop_now_ms(l);
+
+    (void)state;
+    assert_int_equal(nanosleep(&slow_work, NULL), 0);
+    assert_true(loop_now_ms(l) > before_ms);
+    loop_free(l);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -531,6 +544,7 @@ int main(void)
         cmocka_unit_test(a_hook_may_free_itself),
         cmocka_unit_test(wheel_fires_in_order_and_exactly_once),
         cmocka_unit_test(timers_repeat_and_stop_each_other),
+        cmocka_unit_test(time_passes_between_turns),
         cmocka_unit_test(messages_arrive_in_order),
         cmocka_unit_test(workers_run_elsewhere_and_finish_here),
         cmocka_unit_test(signals_reach_the_loop),
