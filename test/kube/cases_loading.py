@@ -215,12 +215,19 @@ def case_loading_again_ends_writes_that_are_under_way(server):
 
 
 def case_loading_holds_few_requests(server):
-    with large_cluster(server.binary) as (server, relay, _, _):
+    """The bodies come last, because one that has arrived with its head no longer counts."""
+    with large_cluster(server.binary) as (server, relay, _, _), contextlib.ExitStack() as stack:
         start_slowly(server, relay)
-        begun = [begin(server, "PATCH", f"{CONFIGMAPS}/m{i:03}", {"data": {"a": "1"}}) for i in range(33)]
-        renew(server, "meanwhile")
+        connections = [stack.enter_context(contextlib.closing(server.connect())) for _ in range(33)]
+        for i, connection in enumerate(connections):
+            connection.request("PATCH", f"{CONFIGMAPS}/m{i:03}", b"", {"Content-Type": MERGE, "Content-Length": "2"})
+            if i == 31:
+                renew(server, "meanwhile")
+        equal(connections.pop().getresponse().status, 429)
         relay.hold(b"")
-        equal(sorted(finish()[0] for finish in begun), [200] * 32 + [429])
+        for connection in connections:
+            connection.send(b"{}")
+            equal(connection.getresponse().status, 200)
 
 
 def case_loading_holds_more_requests_of_nodes(server):

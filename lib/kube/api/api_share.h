@@ -41,8 +41,8 @@ void api_share_enter(struct api_call *c, void (*go)(struct api_call *c));
  * between. Pairs may nest: the outermost one counts. Start returns the argument of stop. */
 struct api_shares *api_share_start(const struct api_call *c);
 void api_share_stop(struct api_shares *all);
-/* Replaces stop for work run by rpc_call_in_turn. That runs only once per turn, so short work is
- * not charged. */
+/* Replaces stop for work run by rpc_call_in_turn. That gets a small part of a busy turn, so
+ * short work is not charged. */
 void api_share_stop_turn(struct api_shares *all);
 
 /* How long a call that has begun should wait before its next piece of work; 0: not at all. */
