@@ -1,4 +1,4 @@
-/* Long answers are made in pieces. Each turn of the loop runs one piece, and the connections take
+/* Long answers are made in pieces. A short turn of the loop runs one piece, and connections take
  * turns with each other:
  *
  *   server->working:  conn A --- conn B --- conn C      the first one's first call has the next

@@ -18,7 +18,8 @@ enum {
     HELD_MAX = 200,
     HELD_BODIES_MAX = 32,
     /* Refused watches come back every second, and those of thousands of nodes would leave the
-     * loading little time. So each node may have this many waiting, beside the others. */
+     * loading little time. So a node's connection may have this many waiting, beside the others,
+     * and all such connections this many for each Node. */
     HELD_OF_NODE_MAX = 32,
     RESUMED_PER_TURN = 64, /* of the nodes' calls */
     NS_PER_MS = 1000000,
