@@ -7,7 +7,9 @@ import subprocess
 import threading
 
 from cases_api import CONFIGMAPS, refused
+from cases_hostile import sockets
 from cases_seal import keys, restart
+from harness import h2
 from harness.checks import equal, explained
 from harness.frames import Relay
 from harness.kube import ApiServer, kubectls, make_client
@@ -252,6 +254,24 @@ def case_loading_holds_more_requests_of_nodes(server):
         relay.hold(b"")
         for response in (connection.getresponse() for connection in connections):
             equal((response.status, len(json.load(response).get("items", []))), (200, 1))
+
+
+def case_loading_leaves_room_for_other_nodes(server):
+    """One connection fills its own 32 places and the 200 of all clients, but not those of the other nodes."""
+    own_pods = f"{PODS}?fieldSelector=spec.nodeName%3Dn&resourceVersion=0"
+    with large_cluster(server.binary) as (server, relay, _, _):
+        server.create("/api/v1/nodes", {"metadata": {"name": "n2"}})
+        make_client(server.pki, "system:node:n2", "system:nodes")
+        start_slowly(server, relay)
+        with sockets(server, 1, alpn="h2", identity="system:node:n") as (greedy,):
+            h2.begin_h2(greedy)
+            greedy.sendall(b"".join(h2.headers(2 * i + 1, own_pods) for i in range(32 + 200 + 1)))
+            bodies = (json.loads(payload) for kind, _, payload in h2.frames(greedy) if kind == h2.DATA and payload)
+            equal(next(bodies, {}).get("code"), 429)
+            other = begin(server, "GET", f"{PODS}?fieldSelector=spec.nodeName%3Dn2", identity="system:node:n2")
+            renew(server, "meanwhile")
+            relay.hold(b"")
+            equal(other()[0], 200)
 
 
 def lose_the_key_of(server, resource, path, body):
