@@ -257,8 +257,9 @@ def case_loading_holds_more_requests_of_nodes(server):
 
 
 def case_loading_leaves_room_for_other_nodes(server):
-    """One connection fills its own 32 places and the 200 of all clients, but not those of the other nodes."""
-    own_pods = f"{PODS}?fieldSelector=spec.nodeName%3Dn&resourceVersion=0"
+    """A connection with too many requests fills the 200 places of all clients, but not those of the other nodes.
+    The lists are empty, so that all responses fit into the connection's first window."""
+    own_pods = f"{PODS}?fieldSelector=spec.nodeName%3Dn&labelSelector=absent&resourceVersion=0"
     with large_cluster(server.binary) as (server, relay, _, _):
         server.create("/api/v1/nodes", {"metadata": {"name": "n2"}})
         make_client(server.pki, "system:node:n2", "system:nodes")
@@ -272,6 +273,9 @@ def case_loading_leaves_room_for_other_nodes(server):
             renew(server, "meanwhile")
             relay.hold(b"")
             equal(other()[0], 200)
+            # Requests that have waited too long get 429 as well, so the first refusal alone proves no limit.
+            kinds = [next(bodies, {}).get("kind") for _ in range(32 + 200)]
+            assert kinds.count("PodList") >= 200, kinds
 
 
 def lose_the_key_of(server, resource, path, body):
