@@ -18,6 +18,7 @@
 #include "loop/heap.h"
 #include "loop/loop.h"
 #include "loop/loop_int.h"
+#include "loop/virtual.h"
 
 static char trace[256];
 
@@ -161,10 +162,17 @@ static void model_fn(struct loop_timer *t)
     model[i].fired++;
 }
 
+static uint64_t stopped_ns(void *ctx)
+{
+    (void)ctx;
+    return UINT64_C(13420268000000);
+}
+
 /* The wheel against a plain table, with time under control. */
 static void wheel_fires_in_order_and_exactly_once(void **state)
 {
-    struct loop *l = fixture_loop();
+    static const struct clock stopped = {stopped_ns, stopped_ns, NULL};
+    struct loop *l;
     struct rng rng;
     uint64_t now;
     unsigned total = 0;
@@ -172,6 +180,7 @@ static void wheel_fires_in_order_and_exactly_once(void **state)
     (void)state;
     print_message("seed 7\n");
     rng_init(&rng, 7);
+    assert_int_equal(loop_virtual_new(&stopped, &l), 0);
     the_loop = l;
     memset(model, 0, sizeof model);
     for (size_t i = 0; i < N_TIMERS; i++) {
@@ -187,7 +196,7 @@ static void wheel_fires_in_order_and_exactly_once(void **state)
             loop_timer_stop(&model[i].timer);
             model[i].due_ms = 0;
         } else {
-            /* uv's clock stands still; the wheel's is ahead of it */
+            /* The loop's clock stands still; the wheel's is ahead of it */
             loop_timer_start(&model[i].timer, after);
             model[i].due_ms = model[i].timer.due_ms;
             assert_int_equal(model[i].due_ms, now + after);
@@ -216,7 +225,7 @@ static void wheel_fires_in_order_and_exactly_once(void **state)
         loop_timer_stop(&model[i].timer);
     }
     assert_true(total > 500);
-    loop_free(l);
+    loop_virtual_free(l);
 }
 
 static struct loop_timer timers[3];
