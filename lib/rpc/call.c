@@ -940,6 +940,7 @@ void call_off_wire(struct rpc_call *c)
         call_leave_account(c);
     }
     long_json_free(c);
+    conn->n_parked -= c->is_parked;
     c->conn = NULL;
     c->flow.wire = NULL;
     list_remove(&c->node);

@@ -90,9 +90,17 @@ const struct stream_peer *rpc_call_peer(const struct rpc_call *c)
     return c->conn->kind == CONN_FRONT ? &c->conn->front->peer : stream_peer(c->conn->stream);
 }
 
-unsigned rpc_call_conn_calls(const struct rpc_call *c)
+void rpc_call_set_parked(struct rpc_call *c, bool is_parked)
 {
-    return c->conn == NULL ? 0 : c->conn->n_calls;
+    if (c->conn != NULL) {
+        c->conn->n_parked = c->conn->n_parked - c->is_parked + is_parked;
+    }
+    c->is_parked = is_parked;
+}
+
+unsigned rpc_call_conn_parked(const struct rpc_call *c)
+{
+    return c->conn == NULL ? 0 : c->conn->n_parked;
 }
 
 unsigned rpc_call_listener_tag(const struct rpc_call *c)

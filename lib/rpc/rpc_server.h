@@ -168,8 +168,11 @@ bool rpc_call_header_next(const struct rpc_call *c,
 /* Address and certificate of the client. NULL once the connection is gone. */
 const struct stream_peer *rpc_call_peer(const struct rpc_call *c);
 
-/* The calls that its connection has now, with this one. 0 once the connection is gone. */
-unsigned rpc_call_conn_calls(const struct rpc_call *c);
+/* Marks a call that its handler keeps waiting. The mark has no effect but to be counted. */
+void rpc_call_set_parked(struct rpc_call *c, bool is_parked);
+
+/* The marked calls that its connection has now. 0 once the connection is gone. */
+unsigned rpc_call_conn_parked(const struct rpc_call *c);
 
 /* Charges the call and its connection to the client with this id from now on. An exempt call is
  * never over budget. KVS_E_NOMEM. */

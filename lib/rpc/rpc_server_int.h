@@ -161,6 +161,7 @@ struct rpc_conn {
     struct list dirty;
     struct list calls;
     unsigned n_calls;
+    unsigned n_parked;   /* rpc_call_set_parked */
     struct list working; /* in server->working, if `turns` has any */
     struct list turns;   /* calls with a piece of work to do */
     uint64_t last_turn;  /* server->n_turns at its last piece */
@@ -249,6 +250,7 @@ struct rpc_call {
     struct rpc_account *account; /* NULL: anonymous, charged through `conn` */
     size_t charged_bytes;
     bool is_exempt;
+    bool is_parked;
 
     bool header_too_big;
     bool header_refused;    /* all requests together are too much */

@@ -275,7 +275,7 @@ def case_loading_leaves_room_for_other_nodes(server):
             equal(other()[0], 200)
             # Requests that have waited too long get 429 as well, so the first refusal alone proves no limit.
             kinds = [next(bodies, {}).get("kind") for _ in range(32 + 200)]
-            assert kinds.count("PodList") >= 200, kinds
+            equal(kinds.count("PodList"), 32 + 200)
 
 
 def lose_the_key_of(server, resource, path, body):

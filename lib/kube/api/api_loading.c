@@ -140,7 +140,7 @@ static bool loading_has_room_for_node(struct api_call *c)
     const char *user = loading_node_user(c);
 
     return user != NULL && api_share_charge_certificate(c, user) &&
-           !rpc_http_has_unread_body(c->call) && rpc_call_conn_calls(c->call) <= HELD_OF_NODE_MAX &&
+           !rpc_http_has_unread_body(c->call) && rpc_call_conn_parked(c->call) < HELD_OF_NODE_MAX &&
            c->api->loading.n_held[API_HOLD_OF_NODE] <
                HELD_OF_NODE_MAX * loading_count_nodes(c->api);
 }
@@ -164,6 +164,7 @@ static void loading_take(struct api_call *c, struct list *due)
 {
     kvs_assert(c->api->loading.n_held[c->hold] > 0);
     c->api->loading.n_held[c->hold]--;
+    rpc_call_set_parked(c->call, false);
     loop_timer_stop(&c->timeout);
     list_remove(&c->wait.node);
     list_push_back(due, &c->wait.node);
@@ -200,6 +201,7 @@ static bool loading_hold(struct api_call *c)
     c->go_on = api_loading_enter;
     api_wait_begin(c, c->hold == API_HOLD_OF_NODE ? &l->of_nodes : &l->held);
     l->n_held[c->hold]++;
+    rpc_call_set_parked(c->call, c->hold == API_HOLD_OF_NODE);
     loop_timer_init(c->api->loop, &c->timeout, loading_waited_too_long);
     loop_timer_start(&c->timeout, most_ms - waited_ms);
     if (list_empty(&l->more.node)) {
