@@ -16,6 +16,7 @@
 #include <stdint.h>
 
 #include "base/attr.h"
+#include "base/buf.h"
 #include "kvstore/types.h"
 
 struct backend;
@@ -133,17 +134,25 @@ KVS_MUST_USE int backend_get(struct backend_txn *txn,
 
 #define BACKEND_LOCATE_MAX 16
 
-/* For reading many records of BACKEND_HIST faster: finds where each key, of at least 8 bytes,
- * probably is. A place may be NULL, and is valid until the transaction ends. */
+/* Where a record probably is. All zero: unknown. */
+struct backend_place {
+    const uint8_t *node;
+    const uint8_t *page_end;
+};
+
+/* For reading many records of BACKEND_HIST faster: finds the place of each key, of at least 8
+ * bytes. The places and their values are valid until the transaction ends. With `scratch`, which
+ * may be NULL, a long scan is faster still, but they end also when `scratch` is used again. */
 void backend_locate(struct backend_txn *txn,
                     const struct kvs_view *keys,
                     size_t n,
-                    const void **ret_places);
+                    struct buf *scratch,
+                    struct backend_place *ret_places);
 
-/* As backend_get for a record of BACKEND_HIST that has to exist, with such a place or NULL. */
+/* As backend_get for a record of BACKEND_HIST that has to exist. */
 KVS_MUST_USE int backend_get_at(struct backend_txn *txn,
                                 struct kvs_view key,
-                                const void *place,
+                                struct backend_place place,
                                 struct kvs_view *ret_value);
 
 /* Adds or replaces (a table with duplicates: adds). Copies. KVS_E_FULL, KVS_E_IO, KVS_E_NOMEM;

@@ -37,10 +37,12 @@ struct backend {
     atomic_size_t n_scanned;         /* backend_note_scan */
     atomic_size_t n_released;        /* n_scanned at the last backend_release_map */
     atomic_long minor_faults;        /* of the process, when a scan last looked */
-    atomic_long major_faults;        /* likewise */
+    atomic_long disk_reads;          /* likewise */
     _Atomic uint64_t mapped_bytes;   /* likewise */
     _Atomic uint64_t released_bytes; /* the same, after a scan last released the map */
     atomic_uint scan_slowness;       /* how often the distance between its looks has doubled */
+    atomic_bool scan_overflowed;     /* it has mapped more than may stay mapped */
+    atomic_bool scan_is_cold;        /* its last values came from the disk */
     atomic_bool reads_ahead;
     bool sums;
     unsigned page_shift;

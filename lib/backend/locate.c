@@ -1,7 +1,13 @@
 /* Finds several versions at once. A search waits for memory at every step, and a list does one for
  * each key; here the searches advance together, so that their waits overlap. They check no page, so
  * the result is only a hint. But a version never changes: a record with its key and a valid
- * checksum is the right one, wherever it is. Without one, backend_get decides. */
+ * checksum is the right one, wherever it is. Without one, backend_get decides.
+ *
+ * Versions are in the order of their revisions, so a list jumps between the leaves. If those are
+ * more than may stay mapped (resident.c), each key would cost a page fault. Copying its leaf is
+ * cheaper. */
+#include <unistd.h>
+
 #include "backend/backend_int.h"
 #include "backend/pages.h"
 #include "base/assert.h"
@@ -113,8 +119,41 @@ static void search_all(
     }
 }
 
+/* Replaces the searches' pages, which have not been touched, by copies. A page that cannot be read
+ * stays as it is, so that its fault is reported in the usual way. */
 static void
-locate(struct backend_txn *txn, const struct kvs_view *keys, size_t n, const void **ret_places)
+copy_pages(const struct backend *b, struct search *searches, size_t n, struct buf *scratch)
+{
+    size_t page_bytes = (size_t)1 << b->page_shift;
+    const uint8_t *mapped[BACKEND_LOCATE_MAX];
+    uint8_t *copies;
+
+    buf_clear(scratch);
+    copies = buf_reserve(scratch, n * page_bytes);
+    for (size_t i = 0; copies != NULL && i < n; i++) {
+        uint8_t *copy = copies + i * page_bytes;
+        size_t first = 0;
+
+        mapped[i] = searches[i].page;
+        while (mapped[first] != mapped[i]) {
+            first++;
+        }
+        if (first < i) {
+            searches[i].page = searches[first].page;
+        } else if (mapped[i] != NULL &&
+                   pread(b->file.pages.fd, copy, page_bytes, mapped[i] - backend_mapped(b, 0)) ==
+                       (ssize_t)page_bytes) {
+            searches[i].page = copy;
+        }
+    }
+}
+
+/* With `scratch`, the leaves are copied into it. */
+static void locate(struct backend_txn *txn,
+                   const struct kvs_view *keys,
+                   size_t n,
+                   struct buf *scratch,
+                   struct backend_place *ret_places)
 {
     size_t page_bytes = (size_t)1 << txn->backend->page_shift;
     struct search searches[BACKEND_LOCATE_MAX];
@@ -125,9 +164,12 @@ locate(struct backend_txn *txn, const struct kvs_view *keys, size_t n, const voi
     for (size_t i = 0; i < n; i++) {
         kvs_assert(keys[i].len >= sizeof(uint64_t));
         searches[i].page = tree.depth > 0 ? locate_page(txn, tree.root) : NULL;
-        ret_places[i] = NULL;
+        ret_places[i] = (struct backend_place){0};
     }
     for (unsigned height = tree.depth; height > 0; height--) {
+        if (height == 1 && scratch != NULL) {
+            copy_pages(txn->backend, searches, n, scratch);
+        }
         search_all(searches, keys, n, page_bytes, height == 1);
         for (size_t i = 0; i < n; i++) {
             struct search *s = &searches[i];
@@ -141,7 +183,9 @@ locate(struct backend_txn *txn, const struct kvs_view *keys, size_t n, const voi
                  at += 64) {
                 __builtin_prefetch(node + at);
             }
-            ret_places[i] = node;
+            if (node != NULL) {
+                ret_places[i] = (struct backend_place){node, s->page + page_bytes};
+            }
         }
     }
 }
@@ -149,42 +193,51 @@ locate(struct backend_txn *txn, const struct kvs_view *keys, size_t n, const voi
 void backend_locate(struct backend_txn *txn,
                     const struct kvs_view *keys,
                     size_t n,
-                    const void **ret_places)
+                    struct buf *scratch,
+                    struct backend_place *ret_places)
 {
+    struct backend *b = txn->backend;
+
     backend_note_scan(txn, n);
-    locate(txn, keys, n, ret_places);
+    /* Only the map reads the neighbours of a page that has to come from the disk. */
+    locate(txn, keys, n, b->scan_overflowed && !b->scan_is_cold ? scratch : NULL, ret_places);
 }
 
 static bool read_at(struct backend_txn *txn,
-                    const uint8_t *node,
+                    struct backend_place place,
                     struct kvs_view key,
                     struct kvs_view *ret_value)
 {
-    const uint8_t *value = node + NODE_HEAD + key.len;
+    const uint8_t *node = place.node;
+    size_t room = (size_t)(place.page_end - node);
+    size_t before = NODE_HEAD + key.len;
+    bool fits;
 
-    if (!backend_is_in_file(txn, view_make(value, sizeof(uint64_t))) ||
-        memcmp(node + NODE_HEAD, key.data, key.len) != 0) {
+    if (room < before + sizeof(uint64_t) || memcmp(node + NODE_HEAD, key.data, key.len) != 0) {
         return false;
     }
+    *ret_value = view_make(node + before, load_le32(node));
     if (pages_u16(node + 4) == NODE_OVERFLOW) {
-        value = locate_page(txn, load_le64(value));
-        value = value != NULL ? value + PAGE_HEAD : NULL;
+        const uint8_t *page = locate_page(txn, load_le64(node + before));
+
+        ret_value->data = page != NULL ? page + PAGE_HEAD : NULL;
+        fits = page != NULL && backend_is_in_file(txn, *ret_value);
+    } else {
+        fits = ret_value->len <= room - before;
     }
-    *ret_value = view_make(value, load_le32(node));
-    return value != NULL && backend_is_in_file(txn, *ret_value) &&
-           backend_unwrap(BACKEND_HIST, key, ret_value);
+    return fits && backend_unwrap(BACKEND_HIST, key, ret_value);
 }
 
 int backend_get_at(struct backend_txn *txn,
                    struct kvs_view key,
-                   const void *place,
+                   struct backend_place place,
                    struct kvs_view *ret_value)
 {
     backend_note_read(txn->backend);
-    if (place == NULL) {
-        locate(txn, &key, 1, &place);
+    if (place.node == NULL) {
+        locate(txn, &key, 1, NULL, &place);
     }
-    return place != NULL && read_at(txn, place, key, ret_value)
+    return place.node != NULL && read_at(txn, place, key, ret_value)
                ? 0
                : backend_get(txn, BACKEND_HIST, key, ret_value);
 }

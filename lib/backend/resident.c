@@ -30,7 +30,8 @@ enum {
     SCAN_LOOK_VALUES_MIN = 32,
     SCAN_LOOK_VALUES_MAX = 1024,
     SCAN_MAPPED_BYTES = 48 << 20,
-    SCAN_MAJOR_FAULTS = 8,
+    SCAN_DISK_READS = 8,
+    BLOCKS_OF_A_PAGE = 8,   /* in the unit of ru_inblock */
     FILLER_BYTES = 1 << 20, /* the smaller of LMDB's lists */
 };
 
@@ -46,6 +47,9 @@ void backend_release_map(struct backend *b)
         /* Advice: nothing is lost if it is not taken. */
         if (!is_small) {
             (void)madvise(b->map.base, b->map.bytes, MADV_DONTNEED);
+        }
+        if (!is_scanning) {
+            b->scan_overflowed = false;
         }
         if (!is_scanning && atomic_exchange(&b->reads_ahead, false)) {
             (void)madvise(b->map.base, b->map.bytes, MADV_RANDOM);
@@ -64,10 +68,24 @@ static uint64_t scan_limit_map(struct backend *b)
     if (mapped == 0 || mapped > b->released_bytes + SCAN_MAPPED_BYTES) {
         (void)madvise(b->map.base, b->map.bytes, MADV_DONTNEED);
         b->released_bytes = b->mapped_bytes = process_memory().mapped_bytes;
+        b->scan_overflowed = true;
     } else if (mapped < b->released_bytes) {
         b->released_bytes = mapped;
     }
     return mapped > before ? mapped - before : 0;
+}
+
+/* Pages that are copied cause no faults, and not every kernel counts the blocks that are read. */
+static void scan_watch_disk(struct backend *b, const struct rusage *usage)
+{
+    long pages = usage->ru_inblock / BLOCKS_OF_A_PAGE;
+    long reads = pages > usage->ru_majflt ? pages : usage->ru_majflt;
+    bool is_cold = reads - atomic_exchange(&b->disk_reads, reads) > SCAN_DISK_READS;
+
+    b->scan_is_cold = is_cold;
+    if (is_cold && !atomic_exchange(&b->reads_ahead, true)) {
+        (void)madvise(b->map.base, b->map.bytes, MADV_NORMAL);
+    }
 }
 
 /* Looks more often while the map grows quickly. Concurrent scans may disturb each other's counts,
@@ -91,10 +109,8 @@ void backend_note_scan(struct backend_txn *txn, size_t n)
     b->scan_slowness = grown > SCAN_MAPPED_BYTES       ? 0
                        : grown > SCAN_MAPPED_BYTES / 4 ? slowness
                                                        : slowness + (values < SCAN_LOOK_VALUES_MAX);
-    if (scanned % SCAN_LOOK_VALUES_MAX + n >= SCAN_LOOK_VALUES_MAX &&
-        usage.ru_majflt - atomic_exchange(&b->major_faults, usage.ru_majflt) > SCAN_MAJOR_FAULTS &&
-        !atomic_exchange(&b->reads_ahead, true)) {
-        (void)madvise(b->map.base, b->map.bytes, MADV_NORMAL);
+    if (scanned % SCAN_LOOK_VALUES_MAX + n >= SCAN_LOOK_VALUES_MAX) {
+        scan_watch_disk(b, &usage);
     }
 }
 

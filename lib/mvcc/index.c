@@ -48,7 +48,7 @@ void index_advance(struct index_entry *e,
 
 static int version_read_at(struct backend_txn *txn,
                            struct rev rev,
-                           const void *place,
+                           struct backend_place place,
                            struct record *ret_record,
                            struct links *ret_links)
 {
@@ -73,7 +73,7 @@ int version_read(struct backend_txn *txn,
                  struct record *ret_record,
                  struct links *ret_links)
 {
-    return version_read_at(txn, rev, NULL, ret_record, ret_links);
+    return version_read_at(txn, rev, (struct backend_place){0}, ret_record, ret_links);
 }
 
 int index_rewind(struct backend_txn *txn, kvs_revision rev, struct record *record)
@@ -115,7 +115,8 @@ int index_get(struct backend_txn *txn,
 void records_locate(struct backend_txn *txn,
                     const struct record *records,
                     size_t n,
-                    const void **ret_places)
+                    struct buf *scratch,
+                    struct backend_place *ret_places)
 {
     uint8_t bytes[BACKEND_LOCATE_MAX][RECORD_REV_BYTES];
     struct kvs_view keys[BACKEND_LOCATE_MAX];
@@ -125,15 +126,15 @@ void records_locate(struct backend_txn *txn,
         record_rev_encode(records[i].mod, bytes[i]);
         keys[i] = view_make(bytes[i], RECORD_REV_BYTES);
     }
-    backend_locate(txn, keys, n, ret_places);
+    backend_locate(txn, keys, n, scratch, ret_places);
 }
 
 int record_fill(struct backend_txn *txn, struct record *record)
 {
-    return record_fill_at(txn, record, NULL);
+    return record_fill_at(txn, record, (struct backend_place){0});
 }
 
-int record_fill_at(struct backend_txn *txn, struct record *record, const void *place)
+int record_fill_at(struct backend_txn *txn, struct record *record, struct backend_place place)
 {
     struct record whole;
     struct links links;

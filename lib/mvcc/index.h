@@ -71,11 +71,14 @@ KVS_MUST_USE int index_get(struct backend_txn *txn,
 /* Reads the value of a bare record from the history; nothing happens to others. KVS_E_DAMAGED. */
 KVS_MUST_USE int record_fill(struct backend_txn *txn, struct record *record);
 
-/* The same for up to BACKEND_LOCATE_MAX records: first their places, then each with its own. */
+/* The same for up to BACKEND_LOCATE_MAX records: first their places, then each with its own.
+ * `scratch` as in backend_locate. */
 void records_locate(struct backend_txn *txn,
                     const struct record *records,
                     size_t n,
-                    const void **ret_places);
-KVS_MUST_USE int record_fill_at(struct backend_txn *txn, struct record *record, const void *place);
+                    struct buf *scratch,
+                    struct backend_place *ret_places);
+KVS_MUST_USE int
+record_fill_at(struct backend_txn *txn, struct record *record, struct backend_place place);
 
 #endif

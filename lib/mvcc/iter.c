@@ -88,6 +88,11 @@ void mvcc_iter_skip_values(struct mvcc_iter *it)
     it->scan.with_values = !it->scan.indexed; /* format 1 has one checksum for key and value */
 }
 
+void mvcc_iter_use_scratch(struct mvcc_iter *it, struct buf *scratch)
+{
+    it->scratch = scratch;
+}
+
 uint64_t mvcc_iter_spent(const struct mvcc_iter *it)
 {
     return it->scan.budget != NULL ? it->scan.budget->spent : 0;
@@ -205,7 +210,7 @@ static int iter_look_ahead(struct mvcc_iter *it)
         it->n_ahead++;
     }
     if (it->n_ahead > 0) {
-        records_locate(it->view->snap->txn, it->ahead, it->n_ahead, it->places);
+        records_locate(it->view->snap->txn, it->ahead, it->n_ahead, it->scratch, it->places);
     }
     return err == KVS_E_NOT_FOUND && it->n_ahead > 0 ? 0 : err;
 }

@@ -279,6 +279,10 @@ uint64_t mvcc_iter_spent(const struct mvcc_iter *it);
 /* From now on, values have their length, but their bytes must not be looked at. Much cheaper. */
 void mvcc_iter_skip_values(struct mvcc_iter *it);
 
+/* From now on, a result is valid only until the next one, which makes long lists of small values
+ * faster. Borrows `scratch`, which may grow to 16 pages of the file. */
+void mvcc_iter_use_scratch(struct mvcc_iter *it, struct buf *scratch);
+
 /* Keys attached to `lease` as of the view, sorted. The array and its keys are in `arena`.
  * KVS_E_NOMEM, KVS_E_DAMAGED, and those of the read's budget. */
 KVS_MUST_USE int mvcc_lease_keys(struct mvcc_read *r,

@@ -323,7 +323,8 @@ struct mvcc_iter {
     size_t n_ahead;
     size_t ahead_at;
     struct record ahead[BACKEND_LOCATE_MAX];
-    const void *places[BACKEND_LOCATE_MAX];
+    struct backend_place places[BACKEND_LOCATE_MAX];
+    struct buf *scratch; /* mvcc_iter_use_scratch */
 };
 
 /* In the caller's storage; borrows begin and end (an etcd pair that names more than one key). */

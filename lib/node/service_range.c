@@ -30,6 +30,7 @@ struct range_stream {
     struct buf parts; /* of the range, without the gaps: begin and end, each after its length */
     size_t parts_at;
     struct mvcc_iter *it;     /* in the part before that */
+    struct buf scratch;       /* for `it` */
     struct kvs_range_req req; /* its bytes live in the call */
     struct kvs_header header;
     int64_t count; /* in the range */
@@ -45,6 +46,7 @@ static void range_stream_free(struct range_stream *s)
     list_remove(&s->link);
     mvcc_iter_close(s->it);
     mvcc_read_end(&s->scan.read);
+    buf_fini(&s->scratch);
     buf_fini(&s->parts);
     buf_fini(&s->piece);
     kvs_free(s);
@@ -133,10 +135,14 @@ static int range_stream_next(struct range_stream *s, struct kvs_kv *ret_kv)
     s->it = NULL;
     begin = range_stream_take_bound(s);
     err = mvcc_iter_open(&s->scan.read, begin, range_stream_take_bound(s), s->req.revision, &s->it);
-    if (err == 0 && s->req.keys_only) {
+    if (err != 0) {
+        return err;
+    }
+    if (s->req.keys_only) {
         mvcc_iter_skip_values(s->it);
     }
-    return err != 0 ? err : mvcc_iter_next(s->it, ret_kv);
+    mvcc_iter_use_scratch(s->it, &s->scratch);
+    return mvcc_iter_next(s->it, ret_kv);
 }
 
 static int range_stream_head(struct range_stream *s)
@@ -343,6 +349,7 @@ static void range_answer_stream(struct service_call *c, const struct kvs_range_r
                               .req = *req,
                               .header = node_header(c->service->node)};
     list_init(&s->link);
+    buf_init(&s->scratch);
     buf_init(&s->parts);
     buf_init(&s->piece);
     if (service_scan_is_over(c, &s->scan, &err)) {

@@ -459,7 +459,7 @@ static void test_read_ahead_lasts_as_long_as_the_scan(void **state)
         skip(); /* an emulator ignores the advice */
     }
     assert_int_equal(backend_read_begin(e->b, &txn), 0);
-    e->b->major_faults = -100; /* as if the scan had waited for the disk */
+    e->b->disk_reads = -100; /* as if the scan had waited for the disk */
     backend_note_scan(txn, 10000);
     backend_release_map(e->b);
     assert_true(reads_ahead(e));
@@ -504,6 +504,10 @@ static void test_a_scan_keeps_little_mapped(void **state)
             assert_in_range(process_memory().mapped_bytes, 1, before + MAPPED_MAX);
         }
     }
+    assert_true(e->b->scan_overflowed);
+    backend_release_map(e->b);
+    backend_release_map(e->b);
+    assert_false(e->b->scan_overflowed);
     backend_end(txn);
 }
 

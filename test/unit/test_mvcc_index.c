@@ -1,6 +1,7 @@
 /* What format 2 does differently: long chains of versions, lists, deletions of large ranges. */
 #include "mvcc_fixture.h"
 
+#include "backend/backend_int.h"
 #include "mvcc/index.h"
 #include "test_base.h"
 
@@ -63,7 +64,7 @@ TEST_WITH(test_all_values_are_located, fixture_setup, fixture_teardown)
     struct fixture *f = *state;
     struct backend *b = mvcc_backend_ref(f->m);
     struct record records[BACKEND_LOCATE_MAX] = {0};
-    const void *places[BACKEND_LOCATE_MAX];
+    struct backend_place places[BACKEND_LOCATE_MAX];
     struct backend_txn *txn;
 
     put_scattered(f);
@@ -72,16 +73,54 @@ TEST_WITH(test_all_values_are_located, fixture_setup, fixture_teardown)
         for (int k = 0; k < BACKEND_LOCATE_MAX; k++) {
             records[k].mod.main = 2 + (i + k) * 7919 % N_KEYS;
         }
-        records_locate(txn, records, BACKEND_LOCATE_MAX, places);
+        records_locate(txn, records, BACKEND_LOCATE_MAX, NULL, places);
         for (int k = 0; k < BACKEND_LOCATE_MAX; k++) {
             uint8_t key[RECORD_REV_BYTES];
 
             record_rev_encode(records[k].mod, key);
-            assert_non_null(places[k]);
-            assert_memory_equal((const uint8_t *)places[k] + 8, key, sizeof key);
+            assert_non_null(places[k].node);
+            assert_memory_equal(places[k].node + 8, key, sizeof key);
         }
     }
     backend_end(txn);
+    backend_unref(b);
+}
+
+/* Lists the keys of put_scattered. Returns how many values were not read through the map. */
+static int count_copied_values(struct fixture *f)
+{
+    BUF(scratch);
+    struct mvcc_read read;
+    struct mvcc_iter *it;
+    struct kvs_kv kv;
+    int n = 0;
+
+    mvcc_read_begin(f->m, &read);
+    assert_int_equal(mvcc_iter_open(&read, view_str("k"), view_str("l"), 0, &it), 0);
+    mvcc_iter_use_scratch(it, &scratch);
+    for (int i = 0; i < N_KEYS; i++) {
+        char key[16];
+
+        (void)snprintf(key, sizeof key, "k%05d", i);
+        assert_int_equal(mvcc_iter_next(it, &kv), 0);
+        assert_true(view_equal_str(kv.key, key) && view_equal_str(kv.value, key));
+        n += (uintptr_t)kv.value.data - (uintptr_t)scratch.data < scratch.capacity;
+    }
+    assert_int_equal(mvcc_iter_next(it, &kv), KVS_E_NOT_FOUND);
+    mvcc_iter_close(it);
+    mvcc_read_end(&read);
+    return n;
+}
+
+TEST_WITH(test_a_list_copies_what_cannot_stay_mapped, fixture_setup, fixture_teardown)
+{
+    struct fixture *f = *state;
+    struct backend *b = mvcc_backend_ref(f->m);
+
+    put_scattered(f);
+    assert_int_equal(count_copied_values(f), 0);
+    b->scan_overflowed = true;
+    assert_in_range(count_copied_values(f), N_KEYS / 2, N_KEYS);
     backend_unref(b);
 }
 
