@@ -120,7 +120,9 @@ static void load_measure(struct load *l)
         l->before = procs_sample(&l->options.servers);
     }
     loop_timer_start_repeat(&l->sample, 1, LOAD_SAMPLE_MS);
-    if (l->options.workload != LOAD_FILL) {
+    if (l->options.workload == LOAD_FILL) {
+        loop_timer_stop(&l->phase_timer); /* the limit of the set-up would end it early */
+    } else {
         loop_timer_start(&l->phase_timer, (uint64_t)l->options.seconds * 1000);
     }
 }
